@@ -1,10 +1,12 @@
 import type { Readable } from 'node:stream';
 import { destroyOnLeaderChange } from '#protocols/devcluster/leader-change';
 import {
+  type Activity,
   type ActivityQuery,
   buildActivityPath,
   type DefaultActivity,
   definitionRollbackParameter,
+  omitInterceptions,
   purposeParameter,
 } from '#protocols/marathon/activity';
 import { isIdInGroup, splitPathId, toAbsoluteId } from '#protocols/marathon/definition/path-id';
@@ -107,7 +109,7 @@ export interface MarathonClient {
   /** All apps and pods. The embedded Marathon shows the tasks that it has begun to kill as TASK_KILLING. @internal */
   workloads(): Promise<Workload[]>;
   /** Fetches the embedded Marathon's activity log; undefined if this Marathon keeps none. @internal */
-  activity(query: Omit<ActivityQuery, 'withInterceptions'>): Promise<DefaultActivity | undefined>;
+  activity(query: ActivityQuery): Promise<DefaultActivity | undefined>;
   /** Removes a group's entries from the activity log, and returns them. @internal */
   clearActivity(group: string): Promise<DefaultActivity | undefined>;
   /** Fetches when the embedded Marathon has stopped instances with volumes; undefined from any other. @internal */
@@ -221,8 +223,8 @@ async function requestActivity(
     method,
     maxRedirects: 0,
   });
-  const json = valueOr(() => JSON.parse(body.toString('utf8')) as DefaultActivity | null, null);
-  return status === 200 && Array.isArray(json?.entries) ? json : undefined;
+  const json = valueOr(() => JSON.parse(body.toString('utf8')) as Activity | null, null);
+  return status === 200 && Array.isArray(json?.entries) ? omitInterceptions(json) : undefined;
 }
 
 /** Fetches a group. One whose id collides with a route is taken from the response for a group above it. */

@@ -1,6 +1,12 @@
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError, messageOf } from '#support/errors';
+import { fallBackTo } from '#support/ignored-errors';
 import type { Progress } from '#support/logging/progress';
+import {
+  createIncompatibleNodesError,
+  mayRunIncompatibleNode,
+  runsIncompatibleNode,
+} from '../compatibility/node-programs.ts';
 import { chooseSuitableImageSet, clusterdTags, type EngineTraits, listNeededImages } from '../components/image-sets.ts';
 import type { ClusterConfig, RuntimeKind } from '../config/types.ts';
 import { type DockerDetection, detectDocker } from '../runtime/docker/engine/detect.ts';
@@ -72,16 +78,34 @@ export interface OpenCluster {
   runtime: Runtime;
 }
 
+export interface OpenOptions {
+  /** Is set by the commands that only show, stop or replace nodes, which must work whatever the nodes run. */
+  allowsIncompatibleNodes?: boolean;
+}
+
 /**
  * Reads an existing cluster's record, and loads its runtime. A cluster in the phase `kept`, of which `down --keep-data`
  * has left only the data, counts as missing.
- * @throws DevclusterError notFound
+ * @throws DevclusterError notFound; conflict if a node is incompatible
  */
-export async function openCluster(context: ClusterContext, name: string): Promise<OpenCluster> {
+export async function openCluster(
+  context: ClusterContext,
+  name: string,
+  { allowsIncompatibleNodes }: OpenOptions = {},
+): Promise<OpenCluster> {
   const record = await context.records.read(name);
   if (!isPlanned(record) || record.phase === 'kept')
     throw await noSuchClusterError(context, name, record?.phase === 'kept');
-  return connectToCluster(context, record);
+  const cluster = await connectToCluster(context, record);
+  if (!allowsIncompatibleNodes) await assertCompatibleNodes(cluster);
+  return cluster;
+}
+
+/** If the runtime can't be queried, the command goes on, since it may need only the cluster's ports. */
+async function assertCompatibleNodes({ record, runtime }: OpenCluster): Promise<void> {
+  if (!mayRunIncompatibleNode(record)) return;
+  const units = await runtime.inspect(record.plan, { servicesOn: [] }).catch(fallBackTo([]));
+  if (runsIncompatibleNode(units)) throw createIncompatibleNodesError(record.name);
 }
 
 /** Loads a cluster's runtime, and opens its tunnel again if that has ended. A failure of the tunnel is only a warning. */

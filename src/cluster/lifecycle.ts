@@ -13,7 +13,7 @@ import { assertNoOtherJob } from './daemon/other-job.ts';
 import { findNode, findParts } from './nodes/parts.ts';
 import { repairMissingParts } from './nodes/repair.ts';
 import { endNodeFault, findStartActions, runStartActions } from './nodes/start-actions.ts';
-import { createNodeStopRun, stopIfFirstReleaseRuns, stopNodes } from './nodes/stop-nodes.ts';
+import { createNodeStopRun, stopIfIncompatible, stopNodes } from './nodes/stop-nodes.ts';
 import { buildWaitOptions, startAndWait } from './readiness/wait.ts';
 import { withClusterLock } from './state/lock.ts';
 import { assertOwnStateFolder, type PlannedRecord } from './state/record.ts';
@@ -47,7 +47,7 @@ export function start(context: ClusterContext, name: string, options: LifecycleO
     assertRouterIsPlanned(storedCluster.record);
     const cluster = await repairMissingParts(context, storedCluster, mismatch);
     const statuses = await inspectToStart(cluster, options);
-    const effectiveOptions = await widenForFirstRelease(context, cluster, statuses, options);
+    const effectiveOptions = await widenIfIncompatible(context, cluster, statuses, options);
     const wereAllStopped = effectiveOptions !== options;
     await startParts(context, cluster, effectiveOptions, wereAllStopped ? undefined : statuses);
     return withPhase(cluster.record, 'up', options);
@@ -65,7 +65,7 @@ export async function restart(
     assertRouterIsPlanned(storedCluster.record);
     const cluster = await repairMissingParts(context, storedCluster, mismatch);
     const statuses = await cluster.runtime.inspect(cluster.record.plan, { servicesOn: [] });
-    const effectiveOptions = await widenForFirstRelease(context, cluster, statuses, options);
+    const effectiveOptions = await widenIfIncompatible(context, cluster, statuses, options);
     const wereAllStopped = effectiveOptions !== options;
     await healNodes(context, cluster, statuses, effectiveOptions);
     try {
@@ -84,17 +84,16 @@ export async function restart(
 }
 
 /**
- * Nodes that run devcluster's first release can't work with newer ones. If any such node runs, this stops all nodes,
- * and returns new options for the whole cluster. Otherwise it returns the same `options` object, which is how callers
- * tell the two cases apart.
+ * If an incompatible node runs, this stops all nodes, and returns new options for the whole cluster. Otherwise it returns
+ * the same `options` object, which is how callers tell the two cases apart.
  */
-async function widenForFirstRelease(
+async function widenIfIncompatible(
   context: ClusterContext,
   { record, runtime }: OpenCluster,
   statuses: readonly UnitStatus[],
   options: LifecycleOptions,
 ): Promise<LifecycleOptions> {
-  const wereStopped = await stopIfFirstReleaseRuns(createNodeStopRun(context, runtime, record), statuses);
+  const wereStopped = await stopIfIncompatible(createNodeStopRun(context, runtime, record), statuses);
   return wereStopped ? { ...options, part: undefined } : options;
 }
 
@@ -155,7 +154,7 @@ async function changeCluster(
   };
   return withClusterLock(context.records.paths, name, lock, async () => {
     const startedMs = performance.now();
-    const cluster = await openCluster(context, name);
+    const cluster = await openCluster(context, name, { allowsIncompatibleNodes: true });
     const mismatch = await assertInCurrentDaemon(context, cluster.record);
     await assertNoOtherJob(context, cluster.record);
     const newRecord = await work(cluster, mismatch);

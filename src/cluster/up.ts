@@ -189,6 +189,7 @@ function determineOutcome({ previous }: UpRun, cluster: PlannedCluster, startup:
   // The deferred units are a subset of the outdated ones. All other outdated units now run with the new plan.
   const hasReconfiguredUnits = cluster.record.outdatedUnits.length > startup.deferredUnits.length;
   const hasOtherRouter = JSON.stringify(previous.plan?.router) !== JSON.stringify(cluster.record.plan.router);
-  if (hasAddedOrRemovedNodes || hasReconfiguredUnits || hasOtherRouter || startup.restarts.length > 0) return 'changed';
+  const hasRestartedUnits = startup.wereAllStopped || startup.restarts.length > 0;
+  if (hasAddedOrRemovedNodes || hasReconfiguredUnits || hasOtherRouter || hasRestartedUnits) return 'changed';
   return startup.actions.length > 0 || startup.wasRouterDown ? 'repaired' : 'unchanged';
 }

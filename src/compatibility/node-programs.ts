@@ -1,29 +1,58 @@
-import { adaptCommands } from '#support/command-lines';
-import { type Build, describeBuild, thisBuild } from '#support/package/build-info';
+// The one rule for running nodes of earlier releases. Nodes from before 0.13.0 are incompatible: `up`, `start` and
+// `restart` stop all nodes and start them again, and until then only the commands that show, stop or remove the cluster
+// work. Later nodes work together with this build, and restart one at a time.
 
-/**
- * Describes the program of a running node that was started by another build of devcluster.
- *
- * - `first`: release 57d14b0, whose nodes can't work together with later ones
- * - `older`, `newer`: a build whose nodes work together with those of this build
- */
+import type { HostRecord } from '#protocols/devcluster/control';
+import { adaptCommands } from '#support/command-lines';
+import { DevclusterError } from '#support/errors';
+import { type Build, describeBuild, thisBuild } from '#support/package/build-info';
+import type { Stamped } from './stored.ts';
+
+/** Describes the program of a node that was started by another build of devcluster. */
 export interface OtherProgram {
-  age: 'first' | 'older' | 'newer';
-  /** Undefined for nodes of the first two releases, which don't report their build. */
+  age: 'incompatible' | 'older' | 'newer';
+  /** Undefined for a node that doesn't report its build. */
   build?: Build | undefined;
 }
 
-/** @returns undefined if the node runs the program of this build */
+const oldestCompatibleMinor = 13;
+
+/**
+ * @param build undefined for nodes of the first two releases, which don't report it
+ * @returns undefined if the node runs the program of this build
+ */
 export function compareProgram(build: Build | undefined, ownBuild = thisBuild()): OtherProgram | undefined {
-  if (!build) return { age: 'older' };
+  if (!build) return { age: 'incompatible' };
   // `nodes` is a hash of the programs that nodes run, so builds that differ only in their commands count as the same.
   if (build.nodes === ownBuild.nodes) return undefined;
+  const [major, minor = 0] = build.version.split('.').map(Number);
+  if (major === 0 && minor < oldestCompatibleMinor) return { age: 'incompatible', build };
   return { age: build.time > ownBuild.time ? 'newer' : 'older', build };
 }
 
-/** Recognises the first release on a node that can't be queried: only that release's unit files lack `access`. */
-export function programOfUnitFile(settings: object): OtherProgram | undefined {
-  return 'access' in settings ? undefined : { age: 'first' };
+/** Recognises an early release on a node host that can't be queried, since its pid file doesn't name its program. */
+export function programOfHostRecord({ program, starting }: HostRecord): OtherProgram | undefined {
+  return program || starting ? undefined : { age: 'incompatible' };
+}
+
+/** A stopped container still has its old program, but is replaced when it starts. */
+export function runsIncompatibleNode(units: readonly { state: string; other?: OtherProgram | undefined }[]): boolean {
+  return units.some(({ state, other }) => other?.age === 'incompatible' && (state === 'running' || state === 'paused'));
+}
+
+/**
+ * Tells from a cluster's record whether its nodes need a look, which would slow down every command. They don't once
+ * this build has finished starting them. The record has `outdatedUnits` during an `up`.
+ */
+export function mayRunIncompatibleNode(record: Stamped & { outdatedUnits?: readonly string[] }): boolean {
+  return record.outdatedUnits !== undefined || compareProgram(record.writtenBy) !== undefined;
+}
+
+export function createIncompatibleNodesError(cluster: string): DevclusterError {
+  const message = `The nodes of '${cluster}' run a release from before 0.${oldestCompatibleMinor}.0, which this command can't use`;
+  return new DevclusterError('conflict', 'NODES_OUTDATED', message, {
+    hint: adaptCommands('Run `devcluster up`, which restarts the nodes with their apps, and keeps their data.'),
+  });
 }
 
 /** Formats the warning that `status` shows for a node of another build. */

@@ -7,10 +7,7 @@ const unhandledErrorPattern = new RegExp(
 /** What Node.js prints before it aborts, as when its heap is full. */
 const fatalErrorPattern = /^FATAL ERROR: (.*)$/;
 
-/**
- * Finds the error at the end of a node host's log. The log is the only trace of errors that a host can't handle, and of
- * all errors of earlier versions.
- */
+/** Finds the error at the end of a node host's log, which is the only trace of errors that a host can't handle. */
 export function findFinalErrorInLog(lines: readonly string[]): { error: string; time?: string } | undefined {
   const lastTimedIndex = lines.findLastIndex(
     (line) => timestampPattern.test(line) && !line.includes(crashMarkers.restart),

@@ -25,7 +25,7 @@ export interface TaskStopRequest {
   onEnded(result: TaskStopResult): void;
 }
 
-/** These functions need nothing from the node host, so they also work if it hangs or is of an earlier release. */
+/** These functions need nothing from the node host, so they also work if it hangs or runs another build. */
 export interface TaskStopper {
   /** @returns the agent's journal, or undefined if no task can be running */
   readJournal(plan: ClusterPlan, node: NodePlan, workDir: string): Promise<string | undefined>;

@@ -25,7 +25,7 @@ export function runsUpstream({ nodes }: Pick<ClusterPlan, 'nodes'>, component: C
   return nodes.some((node) => hasService(node, component, 'mesos'));
 }
 
-/** Whether a node's upstream agent has a sidecar. A cluster of 0.8.0 or earlier gains them at its next `up`. */
+/** Whether a node's upstream agent has a sidecar. */
 export function hasSidecar({ units }: Pick<NodePlan, 'units'>): boolean {
   return units.some(({ sidecar }) => sidecar !== undefined);
 }

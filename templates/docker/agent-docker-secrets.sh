@@ -24,8 +24,8 @@ is_deployed_with_secrets() {
   "$real" cp "$host_container:$apps_with_secrets" - 2>/dev/null | run_tool grep -qF "\"$1\""
 }
 
-# Runs the lookup in the sidecar's container, or in the holder if that is down. The holder comes second, since it keeps
-# the program of an earlier release until its node restarts.
+# Runs the lookup in the sidecar's container, or in the holder if that is down. The holder comes second, since it may
+# run another build's program until its node restarts.
 query_marathon() {
   for runner in "$host_container" "$holder"; do
     # shellcheck disable=SC2086 # The program and the URLs are several words.

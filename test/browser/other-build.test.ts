@@ -4,19 +4,6 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } 
 import { cleanUp, cleanUps, startConsole, startMarathon } from '#node-host/test/conformance/console/harness';
 import { newContext, noBrowser, startBrowser, writeDefinition } from './browser.ts';
 
-const draft = JSON.stringify([['new app', { base: '{}', written: '{"id": "/unsaved"}' }]]);
-
-/** How the released pages keep drafts and load their other parts. */
-const releasedScripts = {
-  b77af15: `export const d = new Map(${draft});
-    const link = Object.assign(document.createElement('link'), { rel: 'stylesheet', href: 'assets/app-released.css' });
-    link.onload = () => import('./app-released.js');
-    document.head.append(link);`,
-  '7d0d0a0': `const d = new Map(${draft});
-    addEventListener('beforeunload', (event) => d.size > 0 && event.preventDefault());
-    import('./shell-released.js');`,
-};
-
 describe.skipIf(noBrowser)('a page that is open while another build takes over', () => {
   let browser: Browser;
   let context: BrowserContext;
@@ -64,26 +51,5 @@ describe.skipIf(noBrowser)('a page that is open while another build takes over',
     await page.route(/json-editor/, (route) => route.continue({ url: `${url}/assets/gone.js` }), { times: 1 });
     await Promise.all([page.waitForEvent('load'), page.evaluate(`location.hash = '#/new'`)]);
     await page.getByRole('textbox').getByText('/my-app').waitFor();
-  });
-
-  it('stays with its draft if the other build wouldn’t restore it', async () => {
-    const { page, url, restart } = await newPage();
-    await page.goto(`${url}/#/new`);
-    await writeDefinition(page, { id: '/unsaved' });
-    const body = '<script type="module" src="./assets/index-released.js"></script>';
-    await page.route(`${url}/`, (route) => route.fulfill({ contentType: 'text/html', body }));
-    // The page asks again after the second restart only if it has stayed after the first.
-    for (let i = 0; i < 2; i++) await Promise.all([page.waitForResponse(`${url}/`), restart()]);
-    await showsDraft(page);
-    expect(await page.evaluate('sessionStorage.length')).toBe(0);
-  });
-
-  it.each(Object.entries(releasedScripts))('reloads with its draft if it is from %s', async (_, script) => {
-    const { page, url } = await newPage();
-    const body = '<script type="module" src="./assets/index-released.js"></script>';
-    await page.route(`${url}/`, (route) => route.fulfill({ contentType: 'text/html', body }), { times: 1 });
-    await page.route(/index-released/, (route) => route.fulfill({ contentType: 'text/javascript', body: script }));
-    await page.goto(`${url}/#/new`, { waitUntil: 'commit' });
-    await showsDraft(page);
   });
 });

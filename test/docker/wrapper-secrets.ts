@@ -104,7 +104,7 @@ export function testWrapperSecrets(getWorkspace: () => Workspace): void {
     expect(await task.ended).toBe(`${value.repeat(dockerVariables.length)} exit 0`);
   });
 
-  it("finds a task's secrets although the node's holder lacks the lookup, as that of an earlier release does", async () => {
+  it("finds a task's secrets although the node's holder lacks the lookup", async () => {
     const holder = `devcluster-${getWorkspace().cluster}-node-2`;
     await testEngine.exec(holder, ['mv', nodeHostPaths.host, '/tmp/program']);
     onTestFinished(async () => void (await testEngine.exec(holder, ['mv', '/tmp/program', nodeHostPaths.host])));

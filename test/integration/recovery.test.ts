@@ -104,17 +104,12 @@ describe('a cluster with the samples', () => {
     expect(await Promise.all(nodes.map(recordOf))).toEqual(before);
   });
 
-  it("is repaired by `up` if its hosts can't open them again, like those of earlier versions", async () => {
+  it("is repaired by `up` if a paused host can't open its socket again", async () => {
     const before = await tasks();
-    for (const node of nodes.slice(0, 2)) {
-      const { program: _, ...record } = await recordOf(node);
-      await writeFile(pidFile(node), JSON.stringify(record));
-      await rm(record.controlSocket);
-    }
-    for (const command of ['restart node-1/marathon', 'node partition node-3']) {
-      const { error } = JSON.parse((await workspace.spawn(...command.split(' '), '--json')).stdout);
-      expect(error).toMatchObject({ code: 'CONTROL_SOCKET_MISSING', hint: expect.stringContaining(' up`') });
-    }
+    await workspace.run('node', 'pause', 'node-1', '--json').json();
+    await rm((await recordOf('node-1')).controlSocket);
+    const { error } = JSON.parse((await workspace.spawn('node', 'partition', 'node-3', '--json')).stdout);
+    expect(error).toMatchObject({ code: 'CONTROL_SOCKET_MISSING', hint: expect.stringContaining(' up`') });
     expect((await runInProcess('status')).stdout).toContain('node-1: its control socket is gone');
     await workspace.spawn('up', '--json').json();
     await workspace.run('restart', 'node-1/marathon', '--json').json();

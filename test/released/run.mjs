@@ -66,8 +66,9 @@ async function open(clone, runtime, { left, opened }, commit) {
     if (left.length > 0) await old(left);
     await current(opened);
     await check(current);
-    // Tasks outlive their nodes' replacement; those of the first release can't.
-    const kept = runtime === 'process' && left.length === 0 && commit !== released[0];
+    // Tasks outlive their nodes' replacement; nodes from before 0.13.0 stop with their tasks.
+    const isRolling = released.indexOf(commit) >= released.indexOf('a6804d3');
+    const kept = runtime === 'process' && left.length === 0 && isRolling;
     const after = kept ? await tasksOf(marathon) : before;
     if (after.join() !== before.join())
       throw new Error(`other tasks run now:\n${before.join('\n')}\n→\n${after.join('\n')}`);

@@ -65,6 +65,7 @@ export const errorCodes = {
     SERVICE_UNREACHABLE: "A service that the command needs doesn't respond. `status` shows what is down.",
     HOST_NOT_STARTED: "The process that runs a node's servers can't be started.",
     NODE_NOT_RUNNING: 'The command needs a node that is stopped or was killed.',
+    NODES_OUTDATED: 'The nodes run a release that is too old for this command. `up` restarts them with this one.',
     NODE_PAUSED: 'The command needs a node that is paused.',
     CONTROL_FAILED: "A node didn't carry out a request to start, stop or change one of its services.",
     CONTROL_SOCKET_MISSING: 'The socket through which a node is controlled was deleted.',

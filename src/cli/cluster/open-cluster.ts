@@ -7,6 +7,7 @@ import {
   type ClusterContext,
   createClusterContext,
   type OpenCluster,
+  type OpenOptions,
   openCluster as open,
 } from '../../cluster/context.ts';
 import { withOwnDaemonInspection } from '../../cluster/daemon/mismatch.ts';
@@ -49,11 +50,11 @@ export async function resolveProjectName(context: CommandContext): Promise<strin
   return worktreeCluster?.name === cluster ? worktreeCluster.worktreeOf : cluster;
 }
 
-/** @throws DevclusterError notFound if there is no such cluster */
-export async function openCluster(context: CommandContext): Promise<CliCluster> {
+/** @throws DevclusterError notFound if there is no such cluster; conflict if a node is incompatible */
+export async function openCluster(context: CommandContext, options?: OpenOptions): Promise<CliCluster> {
   const clusterContext = toClusterContext(context);
   const name = await resolveClusterName(context);
-  const cluster = await open(clusterContext, name).catch(async (error: unknown) => {
+  const cluster = await open(clusterContext, name, options).catch(async (error: unknown) => {
     throw await withWorktreeHint(context, name, error);
   });
   const { record } = cluster;

@@ -15,7 +15,7 @@ import { measureTrash } from '../failures/full-disk.ts';
  */
 export async function run(context: Context<'doctor'>, unlisted: readonly string[] = []): Promise<number> {
   // Errors of the cluster and the configuration are ignored here, since other commands report them.
-  const cluster = await openCluster(context).catch(() => undefined);
+  const cluster = await openCluster(context, { allowsIncompatibleNodes: true }).catch(() => undefined);
   const plan = cluster?.plan;
   const loaded = await readConfiguration(context).catch(() => undefined);
   // A cluster that can't be opened may still have a record, as after `down --keep-data`.

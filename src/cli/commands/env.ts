@@ -14,7 +14,7 @@ import { explainRootCause } from '../failures/root-cause.ts';
 
 /** `env`: prints what tools and tests need to find the cluster. */
 export async function run(context: Context<'env'>): Promise<void> {
-  const cluster = await openCluster(context);
+  const cluster = await openCluster(context, { allowsIncompatibleNodes: true });
   const { record, plan, runtime } = cluster;
   const { endpoints } = await inspectCluster(record, runtime);
   const addresses = plan.nodes.map(({ allocation }) => allocation.address);

@@ -80,7 +80,7 @@ async function runUntilEnd(context: Context<'job'>, writers: Writers): Promise<n
     await assertNoContainersNeeded(context, [
       { source: '', apps: [{ id: 'the job', container: { docker: { image } } }], groups: [] },
     ]);
-  if (context.options.stdin) await assertInputSupported(destination);
+  if (context.options.stdin) assertInputSupported(destination);
   const isInputSettled = context.options.stdin || (await warnOfIgnoredInput(context));
   const mesos = await requireMesos(
     destination,
@@ -168,7 +168,7 @@ async function createJob(context: Context<'job'>, destination: Destination, env:
 }
 
 /** Other agents would run the command with empty input. */
-async function assertInputSupported({ cluster }: Destination): Promise<void> {
+function assertInputSupported({ cluster }: Destination): void {
   const agents = cluster
     ? cluster.plan.nodes.flatMap(servicesOf).filter(({ component }) => component === 'mesos-agent')
     : [];
@@ -176,15 +176,6 @@ async function assertInputSupported({ cluster }: Destination): Promise<void> {
     throw new DevclusterError('usage', 'USAGE', '--stdin needs a local cluster with embedded agents', {
       hint: 'Upstream agents give a job no input. Let the job download its data, or put it into the image.',
     });
-  if ((await cluster.runtime.inspect(cluster.plan)).some(({ other }) => other?.age === 'older'))
-    throw new DevclusterError(
-      'usage',
-      'USAGE',
-      adaptCommands("--stdin doesn't work while nodes run an older devcluster"),
-      {
-        hint: adaptCommands('`devcluster up` upgrades them.'),
-      },
-    );
 }
 
 /** Returns whether it has warned. Scripts and CI often leave an unused pipe open, so only data counts as input. */

@@ -28,7 +28,7 @@ import { createTaskLinePrinter, wantsBriefOutput } from '../terminal/task-lines.
  */
 export async function run(context: Context<'logs'>): Promise<void> {
   // The apps of a target can be read without a cluster.
-  const ownCluster = await openCluster(context).catch(() => undefined);
+  const ownCluster = await openCluster(context, { allowsIncompatibleNodes: true }).catch(() => undefined);
   const openMarathon = async () => (await openDestination(context)).marathon;
   const parts = [...new Set(context.arguments.parts)];
   const tasks = context.options.finished ? 'all' : 'latest';
@@ -52,7 +52,7 @@ export async function run(context: Context<'logs'>): Promise<void> {
     throw new DevclusterError('usage', 'USAGE', '--stderr and --finished are for apps and tasks', {
       hint: adaptCommands('For instance: devcluster logs /shop/web --stderr'),
     });
-  const cluster = ownCluster ?? (await openCluster(context));
+  const cluster = ownCluster ?? (await openCluster(context, { allowsIncompatibleNodes: true }));
   await warnOfDaemonMismatch(cluster.context, cluster.record);
   // The hint stands where the user will see it: after the logs, or before a stream that doesn't end.
   if (context.options.follow) suggestAppLogs(context);

@@ -58,7 +58,8 @@ async function runForApp(context: Context<'status'>, app: string): Promise<numbe
     ]);
   await assertNoTargetForIds(context, 'status', [app]);
   assertNotWatching(context, app);
-  const status = await printAppStatus(context, await openClusterDestination(context), app);
+  const destination = await openClusterDestination(context, { allowsIncompatibleNodes: true });
+  const status = await printAppStatus(context, destination, app);
   return context.options.check ? checkApp(status) : exitCodes.ok;
 }
 

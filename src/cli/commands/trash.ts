@@ -110,7 +110,7 @@ async function restore(context: Context<'trash'>, destination: ClusterDestinatio
       hint: 'Leave work_dir out of a new cluster, which then keeps the data of apps that you remove.',
     });
   if (runsUpstream(plan, 'mesos-agent') && !plan.nodes.some(hasSidecar))
-    throw new DevclusterError('notFound', 'NOT_IN_TRASH', `${app} can't be restored: these agents have no trash yet`, {
+    throw new DevclusterError('notFound', 'NOT_IN_TRASH', `${app} can't be restored: these agents have no trash`, {
       hint: adaptCommands('`devcluster up` upgrades the nodes, which then keep the data of apps that you remove.'),
     });
   await finishSnapshotOfApp(context, destination.cluster, app);

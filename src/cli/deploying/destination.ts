@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 import { messageOf } from '#support/errors';
-import type { OpenCluster } from '../../cluster/context.ts';
+import type { OpenCluster, OpenOptions } from '../../cluster/context.ts';
 import { warnOfDaemonMismatch } from '../../cluster/daemon/mismatch.ts';
 import { folderOf } from '../../features/definitions/local-settings.ts';
 import type { SecretSources } from '../../features/secrets/configured.ts';
@@ -30,7 +30,9 @@ export async function openDestination(
 ): Promise<Destination> {
   const { timeout, watch, strict } = context.options;
   const target = await context.findTarget();
-  const destination = await (target ? openGuardedTarget(context, target) : openClusterDestination(context, changedApp));
+  const destination = await (target
+    ? openGuardedTarget(context, target)
+    : openClusterDestination(context, { changedApp }));
   const isStrict = async () =>
     strict === true ||
     (await import('./configured-settings.ts')).readStrictSetting(context, destination.cluster?.record);
@@ -58,9 +60,9 @@ async function openGuardedTarget(context: CommandContext, target: NamedTarget): 
 
 export async function openClusterDestination(
   context: CommandContext,
-  changedApp?: string,
+  { changedApp, ...options }: OpenOptions & { changedApp?: string | undefined } = {},
 ): Promise<ClusterDestination> {
-  const cluster = await openCluster(context);
+  const cluster = await openCluster(context, options);
   await warnOfDaemonMismatch(cluster.context, cluster.record);
   if (changedApp !== undefined) await finishSnapshotOfApp(context, cluster, changedApp);
   await warnOfInterruptedSnapshot(context, cluster.record);

@@ -76,7 +76,7 @@ export async function collectBundle(context: CommandContext, name: string): Prom
 export async function collectAppOutput(context: CommandContext, clusterName: string): Promise<BundleFile> {
   const name = 'tasks.log';
   try {
-    const cluster = await openCluster(toClusterContext(context), clusterName);
+    const cluster = await openCluster(toClusterContext(context), clusterName, { allowsIncompatibleNodes: true });
     const { files } = await collectReport({ ...cluster, env: context.env, group: '/', isOwn: () => true, calls: [] });
     const content = files[name] ?? '';
     return { name, content, removed: content.split('(removed)').length - 1 };

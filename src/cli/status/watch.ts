@@ -114,7 +114,7 @@ const [hideCursor, showCursor] = ['\u001b[?25l', '\u001b[?25h\n'];
 function watchForChanges(context: CommandContext): () => Promise<void> {
   const changeEvent = createAutoResetEvent();
   process.stdout.on('resize', changeEvent.set);
-  void openCluster(context).then(
+  void openCluster(context, { allowsIncompatibleNodes: true }).then(
     (cluster) => {
       cluster.runtime.watch(cluster.plan, changeEvent.set, context.signal);
       void followMarathon(cluster, context.signal, changeEvent.set);

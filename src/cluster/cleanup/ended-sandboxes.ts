@@ -2,7 +2,6 @@
 // the disk for a stopped one.
 
 import { type EndedSandboxes, endedSandboxesPath } from '#protocols/devcluster/budgets';
-import { adaptCommands } from '#support/command-lines';
 import { messageOf, systemCode } from '#support/errors';
 import { httpJson } from '#support/http/client';
 import { fallBackTo } from '#support/ignored-errors';
@@ -79,8 +78,6 @@ async function fetchEndedSandboxes(node: NodePlan, signal: AbortSignal): Promise
     const url = `http://${host}:${port}${endedSandboxesPath}${query}`;
     const { status, json, text } = await httpJson<EndedSandboxes>(url, { method, timeoutMs: workTimeoutMs, signal });
     if (status === 200 && json) return json;
-    if (status === 404)
-      throw new Error(adaptCommands('the agent is of an older devcluster, which `devcluster up` replaces'));
     throw new Error(`the agent answered ${status}: ${text.trim().slice(0, 200)}`);
   };
   await httpJson(`http://${host}:${port}/health`, { timeoutMs: healthTimeoutMs, signal });

@@ -10,8 +10,8 @@ import type { Runtime } from '../../runtime/types.ts';
 import { hasSidecar, servicesOf } from '../../topology/services.ts';
 import type { ClusterPlan, NodePlan } from '../../topology/types.ts';
 
-/** Upstream agents without a sidecar (`upstream`) and agents of an older devcluster (`older`) lack the route. */
-export type AgentState = 'ready' | 'unreachable' | 'upstream' | 'older';
+/** An upstream agent without a sidecar is `upstream`. Any other agent that can't tell what it holds is `unreachable`. */
+export type AgentState = 'ready' | 'unreachable' | 'upstream';
 
 /** What it takes to reach the agents of a cluster. */
 export interface AgentAccess {
@@ -37,8 +37,6 @@ export const stallMs = 60_000;
 
 /** A busy Docker engine takes seconds to connect to a sidecar, and refuses a paused one at once. */
 const sidecarTimeoutMs = 20_000;
-
-const stateByStatus: Readonly<Record<number, AgentState>> = { 404: 'older', [unsupportedAgentStatus]: 'upstream' };
 
 /** The time within which a working agent responds to a request that is no work. */
 export function selectResponseTimeoutMs({ connections }: AgentRoute): number {
@@ -86,7 +84,7 @@ export async function fetchFromAgent<Content>(
     .then(() => httpJson<Content>(`${url}${query}`, { agent, timeoutMs: workTimeoutMs, signal }))
     .catch(() => undefined);
   if (response?.status === 200) return toRoute('ready', response.json);
-  return toRoute(stateByStatus[response?.status ?? 0] ?? 'unreachable');
+  return toRoute(response?.status === unsupportedAgentStatus ? 'upstream' : 'unreachable');
 }
 
 /** A node that is paused or cut off doesn't close its connection, so a download needs its own limit. */

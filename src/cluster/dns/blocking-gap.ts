@@ -60,20 +60,10 @@ async function hasPrivateResolvConf(plan: Plan): Promise<boolean> {
   const usesHostsFile = plan.nodes.flatMap(servicesOf).some(({ env }) => readServerSettings(env).hostsFile);
   if (process.platform !== 'linux' || usesHostsFile || runsUpstream(plan, 'mesos-agent')) return false;
   const states = await Promise.all(plan.nodes.map(readViewState));
-  if (states.includes('refused')) return false;
-  // The agents of 0.9.0 and earlier don't report.
-  return states.includes('open') || canMountPrivately();
+  return states.includes('open') && !states.includes('refused');
 }
 
 function readViewState({ agentDir }: NodePlan): Promise<string | undefined> {
   const file = join(agentDir, 'meta', 'names', namesViewStateFile);
   return readTextIfExists(file).catch(fallBackTo(undefined));
-}
-
-async function canMountPrivately(): Promise<boolean> {
-  const { openFileView } = await import('#support/files/file-view');
-  const mounts = [{ source: '/dev/null', target: '/etc/hosts' }];
-  const view = await openFileView(mounts, process.env.PATH ?? '').catch(fallBackTo(undefined));
-  view?.close();
-  return view !== undefined;
 }

@@ -7,6 +7,7 @@ import { settleAll } from '#support/async/promises';
 import { DevclusterError, messageOf } from '#support/errors';
 import type { Progress } from '#support/logging/progress';
 import { runStep } from '#support/steps/run-steps';
+import { runsIncompatibleNode } from '../../compatibility/node-programs.ts';
 import type { Runtime, UnitStatus } from '../../runtime/types.ts';
 import { hasService, nodeOf } from '../../topology/services.ts';
 import type { ClusterPlan, NodePlan, UnitPlan } from '../../topology/types.ts';
@@ -142,14 +143,12 @@ async function leaveElections(runtime: Runtime, plan: ClusterPlan, nodes: readon
 }
 
 /**
- * Stops all nodes if any of them runs the first release, whose nodes can't work together with later ones. The caller
- * must then start all nodes.
+ * Stops all nodes if any of them can't work together with the nodes of this build. The caller must then start all nodes.
  * @returns whether they were stopped
  */
-export async function stopIfFirstReleaseRuns(run: NodeStopRun, statuses: readonly UnitStatus[]): Promise<boolean> {
+export async function stopIfIncompatible(run: NodeStopRun, statuses: readonly UnitStatus[]): Promise<boolean> {
   const { plan, progress } = run;
-  // `other` is set for a node that runs another build of devcluster.
-  if (!statuses.some(({ other }) => other?.age === 'first')) return false;
+  if (!runsIncompatibleNode(statuses)) return false;
   progress.note(
     `the nodes of '${plan.name}' run a devcluster that can't work together with this one, so all of them restart, with their apps`,
   );

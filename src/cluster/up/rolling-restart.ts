@@ -19,7 +19,7 @@ export interface UnitRestart {
 }
 
 /**
- * Finds the running units that need a restart: those with an outdated configuration, an older devcluster, or a defect.
+ * Finds the running units that need a restart: those with an outdated configuration, an outdated build, or a defect.
  * Units of a newer devcluster are left alone, and returned as `newer`.
  * @param changedUnitIds the units whose configuration has changed
  */

@@ -3,7 +3,7 @@
 import { trace } from '#support/logging/trace';
 import type { UnitStatus } from '../../runtime/types.ts';
 import { findStartActions, runStartActions, type StartAction } from '../nodes/start-actions.ts';
-import { createNodeStopRun, stopIfFirstReleaseRuns, stopUnit } from '../nodes/stop-nodes.ts';
+import { createNodeStopRun, stopIfIncompatible, stopUnit } from '../nodes/stop-nodes.ts';
 import { analyzeStartup, collectStartupTimings, formatStartupReport } from '../readiness/startup-report.ts';
 import type { Leaders } from '../readiness/state.ts';
 import { buildWaitOptions, startAndWait } from '../readiness/wait.ts';
@@ -24,6 +24,8 @@ export interface Startup {
   remainingActions: readonly StartAction[];
   /** Whether the router of an existing, isolated cluster didn't run. */
   wasRouterDown?: boolean;
+  /** Whether all nodes were stopped, since one of them was incompatible. */
+  wereAllStopped?: boolean;
   leaders: Leaders;
 }
 
@@ -53,7 +55,7 @@ export async function pullMissingImages(
 
 export async function findPendingWork(run: UpRun, cluster: PlannedCluster, startup: Startup): Promise<void> {
   const { plan, outdatedUnits } = cluster.record;
-  const statuses = await inspectAfterStoppingIncompatibleNodes(run, cluster);
+  const statuses = await inspectAfterStoppingIncompatibleNodes(run, cluster, startup);
   const { restarts, unitsOfNewerBuild } = findUnitsToRestart(plan, statuses, outdatedUnits);
   const deferredUnits = outdatedUnits.filter((id) => unitsOfNewerBuild.includes(id));
   if (deferredUnits.length > 0)
@@ -64,19 +66,20 @@ export async function findPendingWork(run: UpRun, cluster: PlannedCluster, start
 }
 
 /**
- * Stops the nodes if any runs devcluster's first release, and returns the units' state after that. A cluster without a
+ * Stops the nodes if any of them is incompatible, and returns the units' state after that. A cluster without a
  * previous plan has no units yet, so the runtime isn't queried.
  */
 async function inspectAfterStoppingIncompatibleNodes(
   run: UpRun,
   { record, runtime }: PlannedCluster,
+  startup: Startup,
 ): Promise<UnitStatus[]> {
   const { context, previous } = run;
   if (!previous?.plan) return [];
   const statuses = await runtime.inspect(record.plan);
   const stopRun = createNodeStopRun(context, runtime, { ...record, plan: previous.plan });
-  const wereStopped = await measureStop(run, () => stopIfFirstReleaseRuns(stopRun, statuses));
-  return wereStopped ? runtime.inspect(record.plan) : statuses;
+  startup.wereAllStopped = await measureStop(run, () => stopIfIncompatible(stopRun, statuses));
+  return startup.wereAllStopped ? runtime.inspect(record.plan) : statuses;
 }
 
 /** Restarts units one at a time. The record is updated after each, so that an interrupted `up` can be continued. */

@@ -4,7 +4,7 @@ import { cluster } from './store.ts';
 
 /** Reads Marathon's activity log. It returns undefined for an upstream Marathon or a target, which keep none. */
 export async function readActivityLog(
-  query: Omit<ActivityQuery, 'withInterceptions'>,
+  query: ActivityQuery,
   signal?: AbortSignal,
 ): Promise<DefaultActivity | undefined> {
   if (cluster.peek()?.target !== undefined) return undefined;

@@ -1,6 +1,6 @@
 import { valueOr } from '#support/errors';
 
-/** The key in `sessionStorage`. Other builds and public/reload.js use the same key and format. */
+/** The key in `sessionStorage`. Other builds use the same key and format. */
 const key = 'drafts';
 
 /**

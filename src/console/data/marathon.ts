@@ -4,6 +4,7 @@ import {
   buildActivityPath,
   type DefaultActivity,
   type InterceptionActivity,
+  omitInterceptions,
 } from '#protocols/marathon/activity';
 import { buildAppPath } from '#protocols/marathon/id-routes';
 import type { PodJson, PodStatus, QueuePodItem } from '#protocols/marathon/pods';
@@ -60,17 +61,17 @@ async function unlessMissing<T, D>(request: Promise<T>, otherwise: D): Promise<T
   });
 }
 
-/** Fetches the local ports of the app's latest interception. Earlier releases record none. */
+/** Fetches the local ports of the app's latest interception. */
 export async function readInterceptedPorts(app: string, signal: AbortSignal): Promise<number[]> {
-  const path = buildActivityPath({ app, type: 'interception', withInterceptions: true });
+  const path = buildActivityPath({ app, type: 'interception' });
   const { entries } = await getJson<Activity<InterceptionActivity>>(`marathon${path}`, signal);
   return entries.findLast((entry) => entry.app === app)?.ports ?? [];
 }
 
 /** The result is undefined for an upstream Marathon, which keeps no activity log. */
-export function readActivity(
-  query: Omit<ActivityQuery, 'withInterceptions'>,
-  signal?: AbortSignal,
-): Promise<DefaultActivity | undefined> {
-  return unlessMissing(getJson<DefaultActivity>(`marathon${buildActivityPath(query)}`, signal), undefined);
+export function readActivity(query: ActivityQuery, signal?: AbortSignal): Promise<DefaultActivity | undefined> {
+  return unlessMissing(
+    getJson<Activity>(`marathon${buildActivityPath(query)}`, signal).then(omitInterceptions),
+    undefined,
+  );
 }

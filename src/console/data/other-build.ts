@@ -5,14 +5,13 @@ const scriptOf = (page: Document) => page.querySelector('script[type=module]')?.
 
 /**
  * Reloads the page if the server now serves another build, as after an upgrade. The page stays if that would lose
- * drafts, which older releases don't restore.
+ * drafts.
  */
 export async function reloadIfOutdated(): Promise<void> {
   const served = await fetchServedPage().catch(() => undefined);
   const script = served && scriptOf(served);
   if (!script || script === scriptOf(document)) return;
-  const restoresDrafts = served.querySelector('meta[name=drafts]') !== null;
-  if (drafts.size === 0 || (restoresDrafts && handOverDrafts())) location.reload();
+  if (drafts.size === 0 || handOverDrafts()) location.reload();
 }
 
 async function fetchServedPage(): Promise<Document | undefined> {

@@ -2,7 +2,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { trashPath } from '#protocols/devcluster/trash';
 import { declaredVolumes } from '../../features/definitions/volumes.ts';
 import { type DataLoss, describeLoss } from '../../features/trash/loss.ts';
-import { getJson, isNotFoundOnAgent } from '../data/requests.ts';
+import { getJson } from '../data/requests.ts';
 import { apps, cluster, pods } from '../data/store.ts';
 
 /** What removing an app or a pod does to its data; nothing if it has no persistent volumes. */
@@ -16,12 +16,8 @@ export function DataLossNote({ id }: { id: string }) {
     if (volumes.length === 0 || knownOutcome) return;
     const controller = new AbortController();
     for (const agent of new Set(agents))
-      getJson(`agents/${agent}${trashPath}`, controller.signal).catch((error: unknown) => {
-        // Agents of older releases have no trash, and so no such route.
-        const isOlder = isNotFoundOnAgent(error);
-        if (!controller.signal.aborted)
-          // `older` means that the data is deleted, and `later` that it moves to the trash when the agent is back.
-          setProbedOutcome((outcome) => (isOlder || outcome === 'older' ? 'older' : 'later'));
+      getJson(`agents/${agent}${trashPath}`, controller.signal).catch(() => {
+        if (!controller.signal.aborted) setProbedOutcome('later');
       });
     return () => controller.abort();
   }, [id]);

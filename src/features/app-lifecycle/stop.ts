@@ -23,7 +23,7 @@ type StopRequest = Pick<AppsRequest, 'context' | 'destination'> & { options: Dep
 
 /**
  * Stops an app, a pod or the members of a group, each before those that it depends on. The cluster stays locked until
- * the tasks have ended, since an agent of 0.8.0 holds only one request for grace periods at a time.
+ * the tasks have ended, so that no snapshot, `up` or `down` interrupts their last writes.
  */
 export function stopApps(request: AppsRequest): Promise<AppOutcome[]> {
   return withSelection(request, 'stop', async ({ levels }) => {

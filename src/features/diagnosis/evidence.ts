@@ -84,7 +84,7 @@ export interface LocalEvidence {
   nameserverChange(): NameserverChange | undefined;
 }
 
-/** What devcluster's own agents see of a task. An upstream or older agent gives no result. */
+/** What devcluster's own agents see of a task. An upstream agent gives no result. */
 interface AgentEvidence {
   inspect(taskId: string, only?: 'sockets' | 'output'): Promise<TaskInspection | undefined>;
   /** Reads what a task wrote in a period or, without one, at its end. */

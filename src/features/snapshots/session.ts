@@ -109,9 +109,7 @@ export function formatUpstreamHint({ destination }: Session): string {
   const workDir = findUnsupportedWorkDir(destination.cluster);
   if (workDir)
     return `The upstream agents' work_dir ${workDir} lies outside their nodes' data, where snapshots can't reach it. Use the database's own dump, and leave work_dir out of a new cluster.`;
-  return adaptCommands(
-    "Run `devcluster up`, which gives the upstream agents of an earlier release snapshots, and keeps their data. If their flags require credentials, use the database's own dump.",
-  );
+  return "Snapshots can't reach the volumes of upstream agents that require credentials. Use the database's own dump.";
 }
 
 export function createUncoveredError(session: Session, uncovered: readonly UncoveredData[]): DevclusterError {

@@ -3,7 +3,6 @@
 import { isIdInGroup } from '#protocols/marathon/definition/path-id';
 import { parseVolume } from '#protocols/marathon/persistence-id';
 import { poll } from '#support/async/poll';
-import { adaptCommands } from '#support/command-lines';
 import { fallBackTo } from '#support/ignored-errors';
 import type { MarathonClient } from '../../clients/marathon.ts';
 import { fetchWorkloads } from '../../clients/workloads.ts';
@@ -13,7 +12,7 @@ import { type NodeTrash, readTrashes, removeEntry } from '../../cluster/data/tra
 import type { OperationContext } from '../context.ts';
 import { volumesOf } from '../definitions/volumes.ts';
 import { findNode, listNodeNames } from '../volumes/nodes.ts';
-import { describeMissingSidecar, workDirReason } from './loss.ts';
+import { missingSidecarReason, workDirReason } from './loss.ts';
 import { type Removal, removalsOf } from './removals.ts';
 
 /** The trash of all nodes. */
@@ -90,8 +89,7 @@ export async function deleteRemovals(
 export function warnOfNodes({ progress }: OperationContext, cluster: AgentAccess, { nodes }: ClusterTrash): void {
   const reasons = {
     unreachable: 'the agent is unreachable, so some data may not be considered',
-    upstream: findUnsupportedWorkDir(cluster) ? workDirReason : describeMissingSidecar(),
-    older: adaptCommands('an older devcluster runs there, which has no trash; `devcluster up` upgrades it'),
+    upstream: findUnsupportedWorkDir(cluster) ? workDirReason : missingSidecarReason,
   };
   for (const [state, reason] of Object.entries(reasons) as [AgentState, string][]) {
     const names = listNodeNames(nodes, state);

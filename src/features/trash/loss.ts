@@ -7,27 +7,22 @@ export interface DataLoss {
    * `trash` means that the data moves to the trash now, and `later` that it does when its node is back. The other
    * values name the reason why it is deleted.
    */
-  outcome: 'trash' | 'later' | 'target' | 'upstream' | 'noSidecar' | 'workDir' | 'unreachable' | 'older' | 'disk';
+  outcome: 'trash' | 'later' | 'target' | 'upstream' | 'noSidecar' | 'workDir' | 'unreachable' | 'disk';
 }
 
 export const workDirReason =
   "an upstream agent with its own work_dir has no trash. The files of an app with an image stay at that path on Docker's host";
 
-export function describeMissingSidecar(): string {
-  return adaptCommands(
-    'an upstream agent has no trash if it requires credentials, or until `devcluster up` has upgraded its node',
-  );
-}
+export const missingSidecarReason = 'an upstream agent has no trash if it requires credentials';
 
 /** Explains why the data can't go to the trash. Returns undefined if it can. */
 function explainMissingTrash(outcome: DataLoss['outcome']): string | undefined {
   const reasons: Partial<Record<DataLoss['outcome'], string>> = {
     target: 'targets have no trash',
     upstream: adaptCommands('on upstream agents, only commands such as `devcluster remove` can move data to the trash'),
-    noSidecar: describeMissingSidecar(),
+    noSidecar: missingSidecarReason,
     workDir: workDirReason,
     unreachable: "an upstream agent's trash is unreachable",
-    older: adaptCommands('its node runs an older devcluster, which has no trash; `devcluster up` upgrades it'),
     disk: 'volumes on path and mount disks have no trash',
   };
   return reasons[outcome];

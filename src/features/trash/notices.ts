@@ -73,8 +73,7 @@ function predictEmbeddedOutcome(
   nodes: readonly NodeTrash[],
 ): DataLoss['outcome'] | undefined {
   if (volumes.length === 0) return undefined;
-  if (volumes.every((id) => nodes.some((node) => node.volumes.includes(id)))) return 'trash';
-  return nodes.some(({ state }) => state === 'older') ? 'older' : 'later';
+  return volumes.every((id) => nodes.some((node) => node.volumes.includes(id))) ? 'trash' : 'later';
 }
 
 /** Warns of each loss before it happens. */

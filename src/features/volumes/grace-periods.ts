@@ -7,7 +7,6 @@ import {
   selectGraceMs,
   type VolumeStop,
 } from '#protocols/devcluster/graceful-stops';
-import { adaptCommands } from '#support/command-lines';
 import { isObject } from '#support/values/is-object';
 import type { AgentRoute } from '../../cluster/data/agent-requests.ts';
 import { isPod } from '../definitions/definition.ts';
@@ -59,11 +58,6 @@ export function describeUpstreamAgent({ id, definition }: StoppingApp): string[]
 export function describeUnreachableAgent({ id }: StoppingApp, agent: AgentRoute): string {
   const server = isSidecar(agent) ? 'sidecar' : 'agent';
   return `${id} may be killed before it has written its data, since the ${server} of ${agent.node} is unreachable.`;
-}
-
-export function describeOlderNodes(nodes: readonly string[]): string {
-  const subject = `${nodes.join(', ')} ${nodes.length > 1 ? 'run' : 'runs'}`;
-  return adaptCommands`${subject} an older devcluster, which kills an app after its own grace period (3 s by default) without saying so. That may leave its data half-written. \`devcluster up\` upgrades the nodes.`;
 }
 
 /** Returns a warning for each app on a node that was killed, or of which the node's agent can't tell. */

@@ -1,7 +1,6 @@
 // Gives apps the time to write their data, for the commands that refuse to go on without an agent: `stop`, and those
 // that copy or replace data. Any other command only warns; see stop-grant.ts.
 
-import { gracefulStopsPath } from '#protocols/devcluster/graceful-stops';
 import { settleAll } from '#support/async/promises';
 import { fetchNodeVolumes, type NodeVolumes } from '../../cluster/data/volumes.ts';
 import type { OperationContext } from '../context.ts';
@@ -10,7 +9,6 @@ import type { ClusterDestination } from '../targets/destination.ts';
 import {
   canGrantTime,
   describeForcedKills,
-  describeOlderNodes,
   describeUpstreamAgent,
   listVolumeIds,
   planGracefulStop,
@@ -62,15 +60,11 @@ function warnOfSpareVolumes({ context, destination }: StopRun, apps: readonly St
  * @throws DevclusterError if an agent is unreachable, which would kill its tasks too early when it returns
  */
 async function requestGracePeriods(run: StopRun, apps: readonly StoppingApp[]): Promise<GrantingAgent[]> {
-  const { progress, signal } = run.context;
+  const { signal } = run.context;
   const listAppsOn = ({ node }: NodeVolumes) =>
     apps.filter(({ holders }) => holders.some((each) => each.node === node));
-  const sendRequest = async (node: NodeVolumes) => {
-    const request = planGracefulStop(apps, node.node);
-    const sent = await requestGracefulStop(node, request, { timeoutMs, signal });
-    // An agent of 0.8.0 holds only one request, which is left to these commands, as in that release.
-    return sent.state === 'older' ? requestGracefulStop(node, request, { timeoutMs, signal }, gracefulStopsPath) : sent;
-  };
+  const sendRequest = (node: NodeVolumes) =>
+    requestGracefulStop(node, planGracefulStop(apps, node.node), { timeoutMs, signal });
   const nodes = await settleAll(
     (await fetchNodeVolumes(run.destination.cluster, { signal }))
       .filter((node) => listAppsOn(node).length > 0)
@@ -83,8 +77,6 @@ async function requestGracePeriods(run: StopRun, apps: readonly StoppingApp[]): 
       .map(({ id }) => id),
     nodes,
   );
-  const olderNodes = selectNodes('older').filter(({ volumes }) => volumes.some(({ isInUse }) => isInUse));
-  if (olderNodes.length > 0) progress.warn(describeOlderNodes(olderNodes.map(({ node }) => node)));
   const ungranted = apps.filter((app) => nodes.some((node) => runsOn(app, node) && !canGrantTime(node, app)));
   warnOnce(run.context, run.destination.cluster.plan, ungranted.flatMap(describeUpstreamAgent));
   return selectNodes('ready');

@@ -28,14 +28,6 @@ export function createNodesDownError(subject: string, nodes: readonly string[], 
 export function assertNoneUnavailable(apps: readonly string[], nodes: readonly AgentRoute[]): void {
   if (apps.length === 0) return;
   const subject = `The data of ${[...new Set(apps)].join(', ')}`;
-  const unreachable = listNodeNames(nodes, 'unreachable');
-  if (unreachable.length > 0)
-    throw createNodesDownError(
-      subject,
-      unreachable,
-      adaptCommands('`devcluster start` starts the nodes that are down.'),
-    );
-  throw new DevclusterError('missing', 'VOLUMES_NOT_COVERED', `${subject} needs a node that runs an older devcluster`, {
-    hint: adaptCommands('Run `devcluster up` to upgrade the nodes, which keeps their data, then try again.'),
-  });
+  const hint = adaptCommands('`devcluster start` starts the nodes that are down.');
+  throw createNodesDownError(subject, listNodeNames(nodes, 'unreachable'), hint);
 }

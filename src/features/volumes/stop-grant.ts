@@ -15,7 +15,6 @@ import type { ClusterDestination } from '../targets/destination.ts';
 import {
   canGrantTime,
   describeForcedKills,
-  describeOlderNodes,
   describeUnreachableAgent,
   describeUpstreamAgent,
   type StoppingApp,
@@ -23,7 +22,6 @@ import {
 import { type GrantingAgent, requestGracefulStop } from './internal/graceful-stops.ts';
 import { createStopProbe } from './internal/stopping-tasks.ts';
 import { warnOnce } from './internal/warn-once.ts';
-import { listNodeNames } from './nodes.ts';
 
 /** What a change is about to do to the instances of an app or pod. */
 export interface PlannedStop {
@@ -74,7 +72,7 @@ export async function grantTimeToStop(
   );
   const ungranted = apps.filter((app) => routes.some((agent) => runsOn(app, agent) && !canGrantTime(agent, app)));
   warnOnce(context, plan, ungranted.flatMap(describeUpstreamAgent));
-  warnOfAgents(context, plan, apps, agents);
+  warnOfAgents(context, apps, agents);
   const accepted = agents.filter(({ state }) => state === 'ready');
   const withdrawFrom = async (agent: GrantingAgent) =>
     describeForcedKills(selectGrantedApps(apps, agent), agent.node, await agent.withdraw());
@@ -120,16 +118,9 @@ function selectGrantedApps(apps: readonly GrantedApp[], agent: AgentRoute): Gran
   return apps.filter((app) => runsOn(app, agent) && canGrantTime(agent, app));
 }
 
-function warnOfAgents(
-  context: OperationContext,
-  plan: ClusterPlan,
-  apps: readonly GrantedApp[],
-  agents: readonly AgentRoute[],
-): void {
+function warnOfAgents(context: OperationContext, apps: readonly GrantedApp[], agents: readonly AgentRoute[]): void {
   for (const agent of agents.filter(({ state }) => state === 'unreachable'))
     for (const app of selectGrantedApps(apps, agent)) context.progress.warn(describeUnreachableAgent(app, agent));
-  const olderNodes = listNodeNames(agents, 'older');
-  if (olderNodes.length > 0) warnOnce(context, plan, [describeOlderNodes(olderNodes)]);
 }
 
 async function haveKillsBegun(apps: readonly GrantedApp[], agents: readonly GrantingAgent[]): Promise<boolean> {

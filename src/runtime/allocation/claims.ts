@@ -1,6 +1,6 @@
 // Claims keep clusters from choosing the same loopback addresses and ports, even while a cluster is stopped. Each claim
 // is a file in a folder that all users of the machine share.
-import { createHash, randomBytes } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import {
   chmodSync,
   closeSync,
@@ -17,7 +17,7 @@ import { join } from 'node:path';
 import { systemCode } from '#support/errors';
 import { writeFileAtomic } from '#support/files/file-io';
 import type { PortRange } from '../../topology/types.ts';
-import { overlaps, subnetIn } from './candidates.ts';
+import { overlaps } from './candidates.ts';
 import { removeIfEmpty } from './file-error.ts';
 
 /**
@@ -44,6 +44,8 @@ export const claimsFolder = '/tmp/devcluster-ports';
 
 /** Any further files in the folder are ignored. */
 const maxFiles = 20_000;
+/** A claim's content is a path. */
+const maxClaimBytes = 4096;
 /** The realistic maximum for one user; all claims of a user with more are ignored. */
 const maxPerUser = { claims: 1000, ports: 6000 };
 
@@ -59,7 +61,6 @@ export function readClaims(folder: string, except?: string): Claim[] {
     else if (cluster === undefined || !folderExists(cluster)) rmSync(path, { force: true });
     else if (cluster !== except) ownClaims.push({ resource, cluster });
   }
-  ownClaims.push(...claimsOfFirstRelease(folder).filter(({ cluster }) => cluster !== except));
   return [...ownClaims, ...[...claimsByOtherUser.values()].filter(isCredible).flat()];
 }
 
@@ -100,31 +101,8 @@ function makeFolder(folder: string): boolean {
 /** Removes the claims of the cluster in this folder, and the folder of claims when it is empty. */
 export function removeClaims(folder: string, cluster: string): void {
   for (const { path } of ownFiles(folder, cluster)) rmSync(path, { force: true });
-  rmSync(join(folder, claimOfFirstRelease(cluster)), { force: true });
   // The folder stays if others have claims, or another user created it.
   removeIfEmpty(folder);
-}
-
-/** The first release had one claim file for each cluster, named by a hash of the cluster's folder. */
-function claimOfFirstRelease(cluster: string): string {
-  return `${ownUid()}-${createHash('sha256').update(cluster).digest('hex').slice(0, 16)}.json`;
-}
-
-/** Reads the addresses and ports of this user's clusters that the first release created. */
-function claimsOfFirstRelease(folder: string): Claim[] {
-  return filesIn(folder).flatMap(({ name, path, uid }): Claim[] => {
-    if (uid !== ownUid() || !/^\d+-[0-9a-f]{16}\.json$/.test(name)) return [];
-    try {
-      const { folder: cluster, addresses, blocks, taskPorts } = JSON.parse(readClaimFile(path, 64 << 10) ?? '');
-      if (!folderExists(cluster)) return [];
-      return [...new Set<ClaimedResource>(addresses.map(subnetIn)), ...blocks, ...taskPorts].map((resource) => ({
-        resource,
-        cluster,
-      }));
-    } catch {
-      return [];
-    }
-  });
 }
 
 /** Lists the files with a cluster's claims. Node hosts touch them, so that cleaners of /tmp leave them alone. */
@@ -200,11 +178,11 @@ function isCredible(claims: readonly Claim[]): boolean {
 }
 
 /** The folder's owner can replace the file at any time, so no link is followed, and opening a pipe doesn't block. */
-function readClaimFile(path: string, maxBytes = 4096): string | undefined {
+function readClaimFile(path: string): string | undefined {
   try {
     const file = openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
     try {
-      const content = Buffer.alloc(maxBytes);
+      const content = Buffer.alloc(maxClaimBytes);
       return content.toString('utf8', 0, readSync(file, content));
     } finally {
       closeSync(file);

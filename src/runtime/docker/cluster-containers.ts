@@ -68,11 +68,9 @@ function toClusterContainer(info: ContainerInfo): ClusterContainer {
 
 const runsNodeHost = ({ Command }: Pick<ContainerInfo, 'Command'>): boolean => Command.includes('/node-host.cjs');
 
-/** Nodes of the first release got their settings in a file, and those of the second release have no build label. */
 function otherProgram({ Command, Labels }: ContainerInfo): OtherProgram | undefined {
   // Only node hosts run devcluster's servers.
   if (!runsNodeHost({ Command })) return undefined;
-  if (Command.includes('/etc/devcluster/unit.json')) return { age: 'first' };
   const build = Labels[labels.build];
   return compareProgram(build === undefined ? undefined : (JSON.parse(build) as Build));
 }

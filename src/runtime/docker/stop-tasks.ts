@@ -74,7 +74,7 @@ async function stopContainer(docker: Docker, { id }: ClusterContainer, graceMs: 
   return (await ignoreStatuses(container.inspect(), 404))?.State.ExitCode === sigkillExitCode;
 }
 
-/** The program is passed as text, since the node may run the image of an earlier release, as during an upgrade. */
+/** The program is passed as text, since the node may run another build's image, whose program takes other arguments. */
 async function stopInHostContainer(docker: Docker, host: ClusterContainer, request: TaskStopRequest): Promise<void> {
   const { workDir, tasks, onEnded } = request;
   const program = await readFile(join(packageRoot(), 'dist', 'stop-tasks.cjs'), 'utf8');

@@ -18,12 +18,12 @@ const interruptedCodes = ['ECONNRESET', 'EPIPE'];
 
 /**
  * Whether a running host has its control socket. If that was removed, as by a cleaner of temporary files, the host is
- * asked to open it again; paused ones and those of earlier versions can't.
+ * asked to open it again; a host that is paused or starting can't.
  */
 export async function ensureSocket(record: HostRecord): Promise<boolean> {
   if (existsSync(record.controlSocket)) return true;
-  // Only hosts whose record has `program` reopen the socket on SIGHUP. The process state T means paused.
-  if (!record.program || readProcessState(record) === 'T' || !signalProcess(record, 'SIGHUP')) return false;
+  // SIGHUP would end a host that has no handler for it yet. The process state T means paused.
+  if (record.starting || readProcessState(record) === 'T' || !signalProcess(record, 'SIGHUP')) return false;
   const hasSocket = () => existsSync(record.controlSocket);
   return poll(hasSocket, { initial: false, until: (exists) => exists, timeoutMs: reopenMs, intervalMs: pollMs });
 }

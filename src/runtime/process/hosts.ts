@@ -133,7 +133,7 @@ function predictTaskPath({ services }: HostSpec): string | undefined {
   return agent && agent.env.PATH === undefined ? buildTaskPath(process.env.PATH) : undefined;
 }
 
-/** Reads the PATH that a running node has taken from a shell for its tasks. Earlier releases didn't record it. */
+/** Reads the PATH that a running node has taken from a shell for its tasks. */
 export function readTaskPath(paths: NodePaths): string | undefined {
   if (readHostState(paths).state !== 'running') return undefined;
   return valueOr(() => (JSON.parse(readFileSync(paths.unitFile, 'utf8')) as HostSpec).taskPath, undefined);

@@ -1,9 +1,8 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { createControlClient, type HostRecord } from '#protocols/devcluster/control';
-import { valueOr } from '#support/errors';
-import { compareProgram, programOfUnitFile } from '../../compatibility/node-programs.ts';
+import { compareProgram, programOfHostRecord } from '../../compatibility/node-programs.ts';
 import type { ClusterPlan } from '../../topology/types.ts';
-import type { ClusterPaths, NodePaths } from '../paths.ts';
+import type { ClusterPaths } from '../paths.ts';
 import { listStoppedServices } from '../stopped-services.ts';
 import type { UnitStatus } from '../types.ts';
 import { ensureSocket } from './control.ts';
@@ -18,15 +17,15 @@ export async function inspectUnits(cluster: ClusterPaths, plan: ClusterPlan): Pr
   return Promise.all(
     plan.nodes.flatMap((node) =>
       node.units.map(async (unit): Promise<UnitStatus> => {
-        const nodePaths = cluster.node(node.name);
-        const { state, record } = await findHost(nodePaths);
+        const { state, record } = await findHost(cluster.node(node.name));
         const isAlive = state === 'running' || state === 'paused';
-        const defects = isAlive && !record.starting ? await findDefects(nodePaths, record) : {};
+        const defects = isAlive && !record.starting ? await findDefects(record) : {};
         return {
           id: unit.id,
           node: node.name,
           state,
           ...(record && state !== 'failed' ? { pid: record.pid } : {}),
+          ...(isAlive && { other: programOfHostRecord(record) }),
           ...(state === 'running' ? await fetchHostStatus(record) : { stoppedServices: [] }),
           ...defects,
           partitioned: partitionedNodes.has(node.name),
@@ -36,15 +35,10 @@ export async function inspectUnits(cluster: ClusterPaths, plan: ClusterPlan): Pr
   );
 }
 
-/**
- * Checks whether a host has lost its socket or its installation. Without the socket, only the unit file shows whether
- * the host can work with hosts of this version.
- */
-async function findDefects(nodePaths: NodePaths, record: HostRecord): Promise<Pick<UnitStatus, 'defect' | 'other'>> {
-  if (await ensureSocket(record))
-    return record.program?.some((path) => !existsSync(path)) ? { defect: 'no-installation' } : {};
-  const otherBuild = valueOr(() => programOfUnitFile(JSON.parse(readFileSync(nodePaths.unitFile, 'utf8'))), undefined);
-  return { defect: 'no-control-socket', other: otherBuild };
+/** Checks whether a host has lost its socket or its installation. */
+async function findDefects(record: HostRecord): Promise<Pick<UnitStatus, 'defect'>> {
+  if (!(await ensureSocket(record))) return { defect: 'no-control-socket' };
+  return record.program?.some((path) => !existsSync(path)) ? { defect: 'no-installation' } : {};
 }
 
 /** If a host doesn't respond, none of its services is known to have stopped. */
@@ -52,9 +46,7 @@ async function fetchHostStatus(record: HostRecord): Promise<Pick<UnitStatus, 'st
   try {
     const status = await createControlClient(record.controlSocket, statusTimeoutMs).status();
     const stoppedServices = listStoppedServices(status.services);
-    // Hosts of the first release report less.
-    const otherBuild = status.lostMs === undefined ? { age: 'first' as const } : compareProgram(status.build);
-    return { stoppedServices, lostMs: status.lostMs, other: otherBuild };
+    return { stoppedServices, lostMs: status.lostMs, other: compareProgram(status.build) };
   } catch {
     return { stoppedServices: [] };
   }

@@ -29,7 +29,7 @@ it('finds the sandbox of each start of a pod, although all share their executorâ
   }
 });
 
-it('asks an agent for bytes only once if it answers with JSON, as upstream agents and older nodes do', async () => {
+it('asks an agent for bytes only once if it answers with JSON, as upstream agents do', async () => {
   let requests = 0;
   const server = createServer((_request, response) =>
     response.end(JSON.stringify({ offset: 0, data: `${++requests}` })),

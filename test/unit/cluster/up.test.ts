@@ -7,7 +7,7 @@ import { DevclusterError } from '#support/errors';
 import { noProgress } from '#support/logging/progress';
 import { credentialsOf } from '../../../src/cluster/access/credentials.ts';
 import { clusterEnvironment } from '../../../src/cluster/access/environment.ts';
-import type { ClusterContext } from '../../../src/cluster/context.ts';
+import { type ClusterContext, openCluster } from '../../../src/cluster/context.ts';
 import { down, downAll } from '../../../src/cluster/down.ts';
 import { applyNodeFault, restart, start, stop } from '../../../src/cluster/lifecycle.ts';
 import { listClusters } from '../../../src/cluster/list.ts';
@@ -297,13 +297,13 @@ describe('up', () => {
     expect(runtime.calls).toEqual(['reserve known', 'stop node-2', 'start node-2']);
   });
 
-  it('restarts the whole cluster if a node is of the first release', async () => {
+  it('restarts the whole cluster if a node is incompatible', async () => {
     await bringUp();
     for (const command of [() => bringUp(), () => start(context, 'test', { part: 'node-1', wait: false })]) {
       runtime.calls.length = 0;
       notes.length = 0;
       runtime.units.set('node-1', 'failed');
-      runtime.others.set('node-3', { age: 'first' });
+      runtime.others.set('node-3', { age: 'incompatible' });
       await command();
       const whole = runtime.calls.filter((call) => /^(start|stop) node-\d$/.test(call)).sort();
       expect(whole).toEqual([
@@ -316,6 +316,25 @@ describe('up', () => {
       ]);
       expect(notes).toContainEqual(expect.stringContaining('all of them restart, with their apps'));
     }
+  });
+
+  it('reports a change when it has restarted incompatible nodes', async () => {
+    await bringUp();
+    runtime.others.set('node-3', { age: 'incompatible' });
+    expect((await bringUp()).outcome).toBe('changed');
+  });
+
+  it('refuses other commands than `status` and `stop` while an incompatible node runs', async () => {
+    const { record } = await bringUp();
+    await context.records.write({ ...record, outdatedUnits: [] });
+    runtime.others.set('node-3', { age: 'incompatible' });
+    await expect(openCluster(context, 'test')).rejects.toMatchObject({
+      code: 'NODES_OUTDATED',
+      hint: expect.stringContaining('`devcluster up`'),
+    });
+    expect((await fetchClusterStatus(context, 'test')).state).toBe('running');
+    await stop(context, 'test', { wait: false });
+    await expect(openCluster(context, 'test')).resolves.toBeDefined();
   });
 
   it('shows at which node a rolling restart has failed', async () => {

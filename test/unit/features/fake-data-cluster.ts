@@ -17,6 +17,8 @@ import { createRecordingContext } from './recorded-progress.ts';
 
 export interface FakeAgent {
   state?: AgentState;
+  /** The status with which an agent that isn't ready responds. */
+  failureStatus?: number;
   /** Makes it an upstream agent, whose sidecar responds. */
   hasSidecar?: boolean;
   volumes?: string[];
@@ -80,7 +82,7 @@ export async function createFakeCluster(apps: object[], ...agents: FakeAgent[]) 
 async function startAgent(name: string, agent: FakeAgent, changes: string[]) {
   const url = await startStubServer((path, method) => {
     const { state = 'ready', volumes = [], entries = [], freeBytes = 1e12 } = agent;
-    if (state !== 'ready') return { status: state === 'older' ? 404 : 503, json: {} };
+    if (state !== 'ready') return { status: agent.failureStatus ?? 503, json: {} };
     if (method === 'GET' && path === trashPath) return { json: { volumes, entries } };
     if (method === 'GET' && path === volumesPath)
       return {

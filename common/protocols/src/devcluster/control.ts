@@ -115,10 +115,7 @@ export interface HostRecord extends ProcessIdentity {
    * own.
    */
   starting?: true | undefined;
-  /**
-   * The paths of the host's Node.js and script. A host whose record has them reopens its control socket on SIGHUP.
-   * Hosts of early releases don't record the paths, and don't reopen the socket.
-   */
+  /** The paths of the host's Node.js and script. A record with `starting` lacks them. */
   program?: readonly string[] | undefined;
   /** The node's last internal error since a command started it. */
   crash?: Crash | undefined;

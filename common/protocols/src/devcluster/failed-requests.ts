@@ -16,16 +16,16 @@ export interface FailedRequests {
   count: number;
   firstAt: number;
   lastAt: number;
-  /** How long the last request took until `lastAt`. Proxies of earlier releases don't say. */
-  durationMs?: number;
+  /** How long the last request took until `lastAt`. */
+  durationMs: number;
   /** The method and the path of the last request, without its query. */
   request: string;
   /** The request without the ids in its path. It is empty where the path doesn't tell failures apart. */
   route: string;
   /** Set if the task has sent a 503 with `Retry-After`. */
   hasRetryAfter?: true | undefined;
-  /** When the failures occurred, oldest first. Proxies of earlier releases don't report that. */
-  spans?: readonly FailureSpan[];
+  /** When the failures occurred, oldest first. */
+  spans: readonly FailureSpan[];
 }
 
 /** Failures that followed each other closely. */

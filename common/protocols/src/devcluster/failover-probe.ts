@@ -22,9 +22,8 @@ export async function probePeer(
 ): Promise<FailoverState | 'down' | 'unresponsive'> {
   try {
     const limits = { agent, signal, timeoutMs: probeTimeoutMs + clock.lagAllowanceMs() };
-    const { json } = await httpJson<Partial<FailoverState>>(`http://${address}:${port}/failover`, limits);
-    // A node of an earlier release has no such route, and only serves its own port.
-    return { isReady: json?.isReady ?? true, hasPort: json?.hasPort ?? false };
+    const { status, json } = await httpJson<FailoverState>(`http://${address}:${port}/failover`, limits);
+    return status === 200 && json ? json : 'unresponsive';
   } catch (error) {
     return systemCode(error) === 'ECONNREFUSED' ? 'down' : 'unresponsive';
   }

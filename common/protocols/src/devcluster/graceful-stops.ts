@@ -3,7 +3,6 @@
  *
  * Whoever is about to stop apps passes their time to the embedded agents, or to the sidecars of upstream ones, at
  * `gracefulStopsPath/ID`. The id is the sender's own, so that requests don't replace each other.
- * Release 0.8.0 only knows the path without an id.
  *
  *   PUT      takes a `GracefulStopRequest`, which replaces the previous one at this path
  *   GET      responds with a `GracefulStopProgress`

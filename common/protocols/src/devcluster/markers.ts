@@ -1,5 +1,5 @@
 // Phrases that one of devcluster's processes writes into a free text, and another process looks for. They are used where
-// a protocol has no field for the fact. The two processes may be of different releases, so a marker never changes.
+// a protocol has no field for the fact. Such texts are also stored, as in logs and task statuses, so a marker never changes.
 
 /** Parts of the message in a task's last status, as the embedded agent writes it. */
 export const statusMarkers = {

@@ -83,7 +83,7 @@ export interface ForwarderStatus {
   services: readonly string[];
   /** Why ports of tasks couldn't be opened, a sentence each. */
   tasks: readonly string[];
-  /** Why gates couldn't be set up. The forwarders of releases without gates omit the field. */
+  /** Why gates couldn't be set up. It is optional since `status` must read the line of any forwarder. */
   gates?: readonly string[];
   /** What the check of users lacks to see through NAT. */
   natLookupLacks?: NatLookupNeed | undefined;

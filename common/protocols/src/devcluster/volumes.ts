@@ -31,8 +31,8 @@ export interface ListedVolume {
   isInUse: boolean;
   /** Whether staged data is waiting to be swapped in. */
   isStaged?: boolean;
-  /** Whether the volume has no files. Agents up to 0.7.0 don't tell. */
-  isEmpty?: boolean;
+  /** Whether the volume has no files. */
+  isEmpty: boolean;
   /** The space that the volume takes on the disk. */
   bytes?: number | undefined;
 }

@@ -101,7 +101,7 @@ export interface InterceptionActivity {
   type: 'interception';
   app: PathId;
   state: 'began' | 'ended';
-  /** The command's ports on the host machine, from `PORT0` on. Earlier releases don't report them. */
+  /** The command's ports on the host machine, from `PORT0` on. Stored entries may lack them. */
   ports?: number[];
 }
 
@@ -124,7 +124,7 @@ export interface Activity<Entry = ActivityEntry> {
   partial: boolean;
 }
 
-/** The response to a query that doesn't ask for interceptions. */
+/** The log without interceptions, which change nothing of an app's definition or state. */
 export type DefaultActivity = Activity<Exclude<ActivityEntry, InterceptionActivity>>;
 
 export interface ActivityQuery {
@@ -135,8 +135,6 @@ export interface ActivityQuery {
   /** Only entries with a greater revision. */
   after?: number | undefined;
   type?: string | undefined;
-  /** Interceptions are only included on request, since clients of earlier releases take them for changes of the app. */
-  withInterceptions?: boolean | undefined;
 }
 
 export function appOfEntry(entry: ActivityContent): PathId {
@@ -144,11 +142,14 @@ export function appOfEntry(entry: ActivityContent): PathId {
 }
 
 export function matchesQuery(entry: ActivityEntry, query: ActivityQuery): boolean {
-  const { app = '/', since = 0, after = 0, type, withInterceptions } = query;
-  if (entry.type === 'interception' && !withInterceptions) return false;
+  const { app = '/', since = 0, after = 0, type } = query;
   const isOfType = type === undefined || entry.type === type;
   const lastAt = ('endedAt' in entry && entry.endedAt) || entry.at;
   return isOfType && entry.revision > after && isIdInGroup(appOfEntry(entry), app) && Date.parse(lastAt) >= since;
+}
+
+export function omitInterceptions(activity: Activity): DefaultActivity {
+  return { ...activity, entries: activity.entries.filter((entry) => entry.type !== 'interception') };
 }
 
 export function compareActivityByTime(a: ActivityEntry, b: ActivityEntry): number {

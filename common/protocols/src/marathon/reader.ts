@@ -14,5 +14,5 @@ export interface MarathonReader {
   podVersions(id: string): Promise<string[]>;
   podVersion(id: string, version: string): Promise<PodJson>;
   /** @returns undefined if this Marathon keeps no activity log */
-  activity(query: Omit<ActivityQuery, 'withInterceptions'>): Promise<DefaultActivity | undefined>;
+  activity(query: ActivityQuery): Promise<DefaultActivity | undefined>;
 }

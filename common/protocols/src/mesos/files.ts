@@ -15,7 +15,7 @@ export type ReadFile = (file: string, offset: number, length?: number) => Promis
 
 /**
  * If a `/files/read` request accepts only this type, the embedded agent responds with the raw bytes, and puts their
- * offset in a header. Upstream agents and older nodes ignore `Accept`, and respond with JSON. That has only 64 kB, and
+ * offset in a header. Upstream agents ignore `Accept`, and respond with JSON. That has only 64 kB, and
  * `/files/download` has no offset. With separate reads, no connection is held while a slow pipe drains.
  */
 export const rawRead = { type: 'application/octet-stream', offsetHeader: 'devcluster-offset' } as const;

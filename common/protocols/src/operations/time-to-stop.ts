@@ -17,23 +17,18 @@ export type CallAgent = <T>(
 ) => Promise<{ status: number; json: T | undefined } | undefined>;
 
 export interface AgentGrant {
-  /** The agent has granted the time if this is `ready`. An `older` agent lacks the route. */
-  state: 'ready' | 'older' | 'unreachable';
+  /** The agent has granted the time if this is `ready`. */
+  state: 'ready' | 'unreachable';
   fetchStoppingTaskIds(): Promise<string[]>;
   /** @returns how the tasks of the volumes have ended, or nothing if the agent can't tell */
   withdraw(): Promise<VolumeStop[]>;
 }
 
-/** @param path by default, one that no other request has */
-export async function requestTimeToStop(
-  callAgent: CallAgent,
-  request: GracefulStopRequest,
-  path = `${gracefulStopsPath}/${randomUUID()}`,
-): Promise<AgentGrant> {
+export async function requestTimeToStop(callAgent: CallAgent, request: GracefulStopRequest): Promise<AgentGrant> {
+  const path = `${gracefulStopsPath}/${randomUUID()}`;
   const response = await callAgent('PUT', path, request);
-  const failure = response?.status === 404 ? 'older' : 'unreachable';
   return {
-    state: response?.status === 200 ? 'ready' : failure,
+    state: response?.status === 200 ? 'ready' : 'unreachable',
     fetchStoppingTaskIds: async () => (await callAgent<GracefulStopProgress>('GET', path))?.json?.stoppingTaskIds ?? [],
     withdraw: async () => (await callAgent<GracefulStopResult>('DELETE', path))?.json?.volumes ?? [],
   };

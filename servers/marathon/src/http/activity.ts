@@ -17,8 +17,7 @@ async function readActivity(context: ApiContext, request: HttpRequest): Promise<
   const { activity, waitForWrites } = context.scheduler();
   const [since, after] = [readNumberParameter(request, 'since'), readNumberParameter(request, 'after')];
   const type = request.query.get('type') ?? undefined;
-  const withInterceptions = request.query.get('withInterceptions') === 'true';
-  const query = { app: readAppParameter(request), since, after, type, withInterceptions };
+  const query = { app: readAppParameter(request), since, after, type };
   await activity.update(query);
   const body: Activity = { entries: activity.read(query), partial: false };
   await waitForWrites();

@@ -31,7 +31,7 @@ import type { MasterServer } from './http/server.ts';
 import { unsupportedWriteRoutes } from './http/unsupported-writes.ts';
 import { closeLeader, createLeader, type LeadingMaster } from './leader.ts';
 import { openFileRegistry } from './registry/file.ts';
-import { legacyRegistryRoutes, readLegacyRegistry } from './registry/legacy.ts';
+import { legacyRegistryRoute, readLegacyRegistry } from './registry/legacy.ts';
 import type { Registry } from './registry/records.ts';
 import { openSharedRegistry } from './registry/shared.ts';
 
@@ -122,7 +122,7 @@ async function createServer(master: Master): Promise<HttpServer> {
       ...unsupportedWriteRoutes(server),
       libprocessSwitchesRoute,
       ...fileRoutes(server),
-      ...(flags.zk && flags.workDir !== undefined ? legacyRegistryRoutes(flags.workDir, server.leader, context) : []),
+      ...(flags.zk && flags.workDir !== undefined ? [legacyRegistryRoute(flags.workDir, context.log)] : []),
     ],
     log: context.log,
     before: (request) => showConsole(request) ?? guard(request),

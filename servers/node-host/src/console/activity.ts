@@ -119,7 +119,7 @@ function followHistory(feed: Feed): void {
   let partial = false;
   void poll(feed, 'marathon', async () => {
     if (partial) return;
-    const query = { app: feed.scope.app, after: lastRevision, withInterceptions: true };
+    const query = { app: feed.scope.app, after: lastRevision };
     const log = await fetchActivity(feed.services, query, { signal: feed.signal });
     partial = log === undefined;
     const entries = log?.entries ?? [];

@@ -11,9 +11,6 @@ import { readJsonResponse, readResponseText } from './service-client.ts';
 
 export type AgentVolume = ListedVolume & { agentId: string };
 
-/** The sidecars of release 0.9.0 clone volumes only for commands. */
-export class OlderSidecarError extends Error {}
-
 /** All agents are queried, since an upstream Marathon may not list the volumes of stopped instances. */
 export async function fetchVolumes(relay: MarathonRelay, appId: string): Promise<AgentVolume[]> {
   const lists = (await relay.services.agents(relay.signal)).map(({ id, active }) => {
@@ -42,10 +39,7 @@ export async function cloneVolume(
     intervalMs: 250,
     signal,
   });
-  if (status === 200) return;
-  // A sidecar that has the route names the volume that it lacks.
-  if (status === 404 && !text.includes(id)) throw new OlderSidecarError('its node runs an older devcluster');
-  throw new Error(text);
+  if (status !== 200) throw new Error(text);
 }
 
 async function fetchAgentVolumes({ services, signal }: MarathonRelay, agentId: string): Promise<AgentVolume[]> {

@@ -40,21 +40,7 @@ export async function serveStaticFile({ path, headers }: HttpRequest, policy: st
   const compressed = /\bbr\b/.test(String(headers['accept-encoding'])) ? await read(`${name}.br`) : undefined;
   if (compressed) return { status: 200, headers: { ...responseHeaders, 'Content-Encoding': 'br' }, body: compressed };
   const body = await read(name);
-  if (body) return { status: 200, headers: responseHeaders, body };
-  const substitute = await readReloadSubstitute(name);
-  return substitute
-    ? { status: 200, headers: { ...responseHeaders, 'Cache-Control': 'no-store' }, body: substitute }
-    : notFound(path);
-}
-
-/**
- * A page that was opened before an upgrade requests assets that this build doesn't have. It gets a script that reloads
- * the page. It also gets empty styles, since a page of version 0.1 only runs that script if its styles load.
- */
-async function readReloadSubstitute(name: string): Promise<Buffer | undefined> {
-  if (!/^assets\/.*\.(js|css)$/.test(name)) return undefined;
-  const script = await read('reload.js');
-  return script && name.endsWith('.css') ? Buffer.alloc(0) : script;
+  return body ? { status: 200, headers: responseHeaders, body } : notFound(path);
 }
 
 async function read(name: string): Promise<Buffer | undefined> {

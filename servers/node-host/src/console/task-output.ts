@@ -95,7 +95,7 @@ async function sendNewOutput(
   round.send({ agent, task, stream, offset: start, next, text, ...first, at: file.endedAt ?? round.now() });
 }
 
-/** Fetches the marks that concern the bytes from an offset on. Upstream and older agents have none. */
+/** Fetches the marks that concern the bytes from an offset on. Upstream agents have none. */
 async function fetchMarks(
   { services }: PollRound,
   { agent, task, stream }: OutputFile,

@@ -23,7 +23,7 @@ import {
   sendChange,
   waitForDeployments,
 } from './marathon-relay.ts';
-import { type AgentVolume, cloneVolume, fetchVolumes, OlderSidecarError } from './sidecar-volumes.ts';
+import { type AgentVolume, cloneVolume, fetchVolumes } from './sidecar-volumes.ts';
 import { planUndo, sendUndo } from './undo-deployment.ts';
 
 /** An app or pod with data to keep, as it was before the stop. */
@@ -115,10 +115,9 @@ function createRefusal(apps: readonly { id: string }[], cause: unknown, isScaled
   const ids = apps.map(({ id }) => id);
   const body = cause instanceof HttpError ? cause.result.body : undefined;
   const reason = isObject(body) ? body.message : messageOf(cause);
-  const nextStep = cause instanceof OlderSidecarError ? 'Upgrade the node with `devcluster up`' : 'Try again';
   const commands = ids.map((id) => `\`devcluster remove ${id}\``).join(' and ');
   return new ChangeError(409, {
     message: `Nothing was removed, since the data of ${ids.join(', ')} isn't ready for the trash: ${reason}`,
-    hint: `It keeps its data${isScaledBack ? '' : ', but may be left stopped'}. ${nextStep}, or run ${commands}.`,
+    hint: `It keeps its data${isScaledBack ? '' : ', but may be left stopped'}. Try again, or run ${commands}.`,
   });
 }

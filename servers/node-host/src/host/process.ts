@@ -26,7 +26,7 @@ interface HostProcess {
 /**
  * Runs a node in this process, and handles signals and crashes. SIGTERM or SIGINT stops the node gracefully with exit
  * code 0, and a second signal exits at once. An unhandled error is logged and ends the process with code 70, and a new
- * host process takes over. SIGHUP opens the control socket again if it was removed; released hosts ignore that signal.
+ * host process takes over. SIGHUP opens the control socket again if it was removed.
  */
 export async function runHostProcess(spec: HostSpec, loaders: ComponentLoaders, clock: Clock): Promise<void> {
   process.title = `devcluster: ${spec.cluster} ${spec.node}`;

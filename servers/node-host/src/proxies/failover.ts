@@ -122,7 +122,7 @@ async function standBy(run: FailoverRun): Promise<never> {
   }
 }
 
-/** Reads a ready node's heartbeats until they end, which costs less CPU than probes. Earlier releases end them at once. */
+/** Reads a ready node's heartbeats until they end, which costs less CPU than probes. */
 async function followFirstNode(run: FailoverRun): ReturnType<typeof probePeer> {
   const { address, port } = run.settings.peers[0]!;
   const silence = new AbortController();

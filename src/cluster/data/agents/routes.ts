@@ -11,7 +11,6 @@ const reasons: Record<AgentState, string> = {
   ready: "its agent's response is incomplete",
   unreachable: 'its agent is unreachable',
   upstream: "its upstream agent can't list its volumes",
-  older: 'it runs an older devcluster',
 };
 
 export function connectToRoutes(agent: AgentNode): AgentData {

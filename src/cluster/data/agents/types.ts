@@ -9,7 +9,9 @@ import type { ClusterPlan, NodePlan } from '../../../topology/types.ts';
 import type { Listing } from '../listing.ts';
 
 /** A persistent volume on a node. */
-export interface StoredVolume extends ListedVolume {
+export interface StoredVolume extends Omit<ListedVolume, 'isEmpty'> {
+  /** A volume counts as having files unless somebody has looked. */
+  isEmpty?: boolean;
   /** Only the journal of an embedded agent tells this. */
   use?: VolumeUse;
 }

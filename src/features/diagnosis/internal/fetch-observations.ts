@@ -1,4 +1,4 @@
-// Asks devcluster's own agents, nameservers and proxies what they have seen. Those of older releases respond with 404.
+// Asks devcluster's own agents, nameservers and proxies what they have seen.
 
 import type { Component } from '#protocols/devcluster/components';
 import { failedLookupsPath } from '#protocols/devcluster/failed-lookups';

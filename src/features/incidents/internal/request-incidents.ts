@@ -55,7 +55,7 @@ export function findRequestIncidents(
 }
 
 function listOccurrences(failure: FailedRequests, app: string, stops: readonly InterimStop[]): Occurrence[] {
-  const spans: readonly FailureSpan[] = failure.spans ?? [failure];
+  const { spans } = failure;
   return spans.map((span, i) => {
     // Any later success shows that these failures have ended.
     const succeededAt = spans.slice(i).find((each) => each.succeededAt !== undefined)?.succeededAt;

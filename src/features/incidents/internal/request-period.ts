@@ -8,7 +8,7 @@ interface RequestTimes {
   end: number;
 }
 
-/** @returns undefined if the proxy is of an earlier release */
+/** @returns undefined if the incident's last request isn't the one whose duration the proxy has kept */
 export function findRequestPeriod(
   incident: IncidentOf<'requests'>,
   others: readonly Incident[],

@@ -44,7 +44,7 @@ function describeCrash(
   const subject = task?.container ? `container ${task.container} ` : '';
   const end = `${subject}${describeEnd(message, task?.mem)}${describeSuspicion({ mayBeOutOfMemory })}${describeStop(whileStopped)}`;
   // A task that the kernel kills writes no error.
-  // The agents of earlier releases report any last line.
+  // A stored entry may have any last line.
   if (!line || !isMessage([line], 0) || reason.isOutOfMemory) return { kind: 'ended', reason, sentence: end } as const;
   return { kind: 'ended', reason, line, sentence: `${end}: \`${line}\`` } as const;
 }

@@ -92,7 +92,7 @@ export async function holdInterception(session: Session): Promise<never> {
     const candidates = marathons.filter((address) => !isConnected || address !== leader.address);
     const hasLeader = await connectToLeader(session, candidates);
     if (!session.leader) {
-      if (performance.now() - startedAt > firstLeaderTimeoutMs) throw createUnsupportedError(appId);
+      if (performance.now() - startedAt > firstLeaderTimeoutMs) throw createNoLeaderError(appId);
       continue;
     }
     if (hasLeader && isLost) progress.note(`${appId} is intercepted again`);
@@ -122,13 +122,13 @@ async function connectToLeader(session: Session, candidates: readonly string[]):
   return outcome;
 }
 
-function createUnsupportedError(appId: string): DevclusterError {
+function createNoLeaderError(appId: string): DevclusterError {
   return new DevclusterError(
     'missing',
     'INTERCEPT_NOT_POSSIBLE',
     `Marathon doesn't accept the interception of ${appId}`,
     {
-      hint: adaptCommands('If an older devcluster started the cluster, `devcluster up` updates it and keeps its data.'),
+      hint: adaptCommands('`devcluster status` shows whether Marathon has a leader.'),
     },
   );
 }

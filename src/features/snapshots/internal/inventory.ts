@@ -75,7 +75,7 @@ export function takeInventory(
 ): Inventory {
   const rankOf = ({ volumes }: VolumeHolder<NamedVolume>) => stopTimes[volumes[0]!.id] ?? Number.MAX_SAFE_INTEGER;
   const inventory: Inventory = { apps: [], uncovered: [], unavailable: [] };
-  const hasState = (...states: AgentState[]) => nodes.some(({ state }) => states.includes(state));
+  const hasState = (state: AgentState) => nodes.some((node) => node.state === state);
   for (const workload of [...workloads].sort((a, b) => a.id.localeCompare(b.id))) {
     const app = toScalableApp(workload);
     inventory.uncovered.push(...listUncoveredMounts(app));
@@ -85,7 +85,7 @@ export function takeInventory(
     // If all agents have responded, an instance that none has is one that Marathon is releasing.
     const holders = listed.flatMap((ids) => findHolder(ids, nodes) ?? []);
     const isAnyMissing = holders.length < listed.length;
-    if (isAnyMissing && hasState('unreachable', 'older')) inventory.unavailable.push(app.id);
+    if (isAnyMissing && hasState('unreachable')) inventory.unavailable.push(app.id);
     // An upstream Marathon may not list the volumes of stopped instances.
     else if ((isAnyMissing || listed.length === 0) && hasState('upstream'))
       inventory.uncovered.push(...names.map((source) => ({ app: app.id, kind: 'upstream' as const, source })));

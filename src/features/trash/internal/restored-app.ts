@@ -52,7 +52,7 @@ export function findHolders(app: string, nodes: ClusterTrash['nodes'], current: 
     if (unreachable.length > 0) throw createNodesDownError(`A volume of ${app}`, unreachable, formatNodesDownHint());
     if (nodes.every(({ state }) => state === 'ready')) return [];
     throw new DevclusterError('missing', 'NO_TRASH', `A volume of ${app} is on a node that has no trash`, {
-      hint: adaptCommands('`devcluster up` upgrades nodes of an older devcluster.'),
+      hint: 'An upstream agent has no trash if it requires credentials, or has its own work_dir.',
     });
   });
 }

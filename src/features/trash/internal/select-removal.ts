@@ -12,7 +12,7 @@ export function selectRemoval(trash: ClusterTrash, app: string, id: string | und
   const appRemovals = trash.removals.filter((each) => each.app === app && hasData(each));
   const removal = id === undefined ? defaultRemoval(trash.removals, app) : appRemovals.find((each) => each.id === id);
   if (removal) return removal;
-  const unqueriedNodes = trash.nodes.filter(({ state }) => state === 'older' || state === 'unreachable');
+  const unqueriedNodes = trash.nodes.filter(({ state }) => state === 'unreachable');
   if (appRemovals.length === 0 && unqueriedNodes.length > 0)
     throw new DevclusterError(
       'notFound',

@@ -11,7 +11,6 @@ export async function requestGracefulStop<Agent extends AgentRoute>(
   agent: Agent,
   request: GracefulStopRequest,
   { timeoutMs = 0, signal }: { timeoutMs?: number; signal?: AbortSignal } = {},
-  requestPath?: string,
 ): Promise<GrantingAgent<Agent>> {
   const isReady = agent.state === 'ready';
   const call = { agent: agent.connections, timeoutMs: Math.max(timeoutMs, selectResponseTimeoutMs(agent)), signal };
@@ -22,6 +21,6 @@ export async function requestGracefulStop<Agent extends AgentRoute>(
     signal?.throwIfAborted();
     return response;
   };
-  const grant = await requestTimeToStop(callAgent, request, requestPath);
+  const grant = await requestTimeToStop(callAgent, request);
   return { ...agent, ...grant, state: isReady ? grant.state : agent.state };
 }

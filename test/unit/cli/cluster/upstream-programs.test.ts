@@ -55,7 +55,7 @@ describe.each<[string, Component[]]>([
   ['the upstream Marathon', [...mesos, 'marathon']],
   ['the embedded Marathon', mesos],
 ])('upstream agents without sidecars, and %s', (_, upstream) => {
-  const hint = expect.stringMatching(/^Run `.* up`, which gives the upstream agents of an earlier release snapshots/);
+  const hint = expect.stringContaining('upstream agents that require credentials');
 
   it("refuse to save an app's volume, and stop nothing", async () => {
     const { runFailing, changes } = await createCluster(upstream, [database]);
@@ -82,7 +82,7 @@ describe.each<[string, Component[]]>([
     const { runFailing } = await createCluster(upstream);
     expect(await runFailing('trash', 'restore', '/db')).toMatchObject({
       code: 'NOT_IN_TRASH',
-      message: "/db can't be restored: these agents have no trash yet",
+      message: "/db can't be restored: these agents have no trash",
     });
   });
 

@@ -101,7 +101,7 @@ describe('the history', () => {
     expect(entriesOf(log, '/web').at(-1)?.type).toBe('removal');
   });
 
-  it('ends the interceptions of the previous leader, and lists them only on request', () => {
+  it('ends the interceptions of the previous leader', () => {
     const began = addEntry(newLog().log, { type: 'interception', app: '/web', state: 'began' });
     const recorder = createActivityRecorder({
       stored: { entries: [began], nodes: new Map(), paths: [] },
@@ -110,11 +110,7 @@ describe('the history', () => {
       log: noLogger,
     } as unknown as Parameters<typeof createActivityRecorder>[0]);
     recorder.close();
-    expect(recorder.read({ app: '/web' })).toEqual([]);
-    expect(recorder.read({ app: '/web', withInterceptions: true })).toMatchObject([
-      { state: 'began' },
-      { state: 'ended' },
-    ]);
+    expect(recorder.read({ app: '/web' })).toMatchObject([{ state: 'began' }, { state: 'ended' }]);
   });
 
   it("is stored at once when it is cleared, even if another document can't be", () => {

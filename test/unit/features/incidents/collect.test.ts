@@ -149,7 +149,11 @@ describe('failed requests', () => {
     route: 'GET /a',
     durationMs: 20,
   };
-  const failWith = (...all: object[]) => ({ failedRequests: async () => all.map((each) => ({ ...failure, ...each })) });
+  const toFailure = (fields: object) => {
+    const { count, firstAt, lastAt } = { ...failure, ...fields };
+    return { ...failure, spans: [{ count, firstAt, lastAt }], ...fields };
+  };
+  const failWith = (...all: object[]) => ({ failedRequests: async () => all.map(toFailure) });
   const cutOff = { status: 502, gatewayFailure: 'invalid-response' };
 
   const toSpan = (first: number, last: number, fields: object = {}) => ({

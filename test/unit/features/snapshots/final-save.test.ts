@@ -12,6 +12,7 @@ import { saveFinalSnapshots } from '../../../../src/features/snapshots/final-sav
 import { openExpiringStore, openSnapshotStore } from '../../../../src/features/snapshots/store.ts';
 import type { AgentFolder } from '../../../../src/runtime/types.ts';
 import { holdTime, untilTrue } from '../../../support/fake-time.ts';
+import { useDockerRuntime } from '../../cli/recorded-cluster.ts';
 import type { Responses } from '../../cli/stubbed-cluster.ts';
 import {
   createAgentFolder,
@@ -306,4 +307,24 @@ it.each([
   ];
   Object.assign(runtime, { inspectFailures: async () => failures });
   expect([(await save(scripted)).kind, onTasksStop.mock.calls.length > 0]).toEqual(['saved', isStopped]);
+});
+
+/** In Docker, a running agent is asked first. The stubbed one responds with 404. */
+function moveToDocker(record: PlannedRecord): void {
+  useDockerRuntime(record);
+  const node = record.plan.nodes[0]!;
+  node.agentDir = node.agentDir.replace('/nodes/', '/docker-volumes/');
+}
+
+it("saves the disk of a node whose agent responds with 404, and doesn't take it for empty", async () => {
+  const { folder, save, listRows } = await setUp(moveToDocker);
+  folder.addVolume('/db');
+  expect(await save(undo)).toEqual({ kind: 'saved', warnings: [] });
+  expect(listRows()).toEqual(['/db']);
+});
+
+it('keeps the data of a node whose agent responds with 404, if its disk fails too', async () => {
+  const { runtime, save } = await setUp(moveToDocker);
+  runtime.openAgentFolder = () => Promise.reject(new Error('no engine'));
+  expect(await save(undo)).toMatchObject({ kind: 'kept' });
 });

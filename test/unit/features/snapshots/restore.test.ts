@@ -45,7 +45,12 @@ describe('a restore of a snapshot', () => {
   it.each<[string, string, object[], FakeAgent]>([
     ['no app is deployed', 'NOTHING_TO_RESTORE', [], {}],
     ['a node is lost', 'NODE_NOT_RUNNING', [createApp('/db')], { state: 'unreachable' }],
-    ['a node is outdated', 'VOLUMES_NOT_COVERED', [createApp('/db')], { state: 'older' }],
+    [
+      'an agent responds with 404',
+      'NODE_NOT_RUNNING',
+      [createApp('/db')],
+      { state: 'unreachable', failureStatus: 404 },
+    ],
     ['an agent is upstream', 'VOLUMES_NOT_COVERED', [createApp('/db')], { state: 'upstream' }],
     ['the volume is on another disk', 'VOLUMES_DIFFER', [createApp('/db', { type: 'mount' })], { volumes }],
     ['the disk is full', 'DISK_FULL', [createApp('/db')], { volumes, freeBytes: 1000 }],

@@ -29,8 +29,8 @@ describe('the inventory', () => {
     expect(apps[0]?.holders.map(({ volumes }) => volumes[0]?.id)).toEqual([idOf(2), idOf(1)]);
   });
 
-  it.each(['unreachable', 'older'] as const)("doesn't take an app for complete while a node is %s", (state) => {
-    const nodes = [ready(volume(idOf(1))), { node: 'node-2', state, volumes: [] }];
+  it("doesn't take an app for complete while a node is unreachable", () => {
+    const nodes = [ready(volume(idOf(1))), { node: 'node-2', state: 'unreachable' as const, volumes: [] }];
     expect(takeInventory([createApp([1, 2])], nodes)).toMatchObject({ apps: [], unavailable: ['/shop/db'] });
     expect(takeInventory([createApp([1])], nodes).unavailable).toEqual([]);
   });

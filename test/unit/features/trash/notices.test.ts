@@ -9,7 +9,6 @@ describe('the data of a removed app', () => {
   it.each<[string, FakeAgent[], Parameters<typeof createApp>[1]]>([
     ['trash', [{ volumes }, { state: 'unreachable' }], {}],
     ['later', [{}, { state: 'unreachable' }], {}],
-    ['older', [{ state: 'older' }], {}],
     ['noSidecar', [{ state: 'upstream' }], { hasRun: false }],
     ['disk', [{ volumes }], { type: 'mount' }],
   ])('has the outcome %s', async (outcome, agents, options) => {

@@ -43,7 +43,7 @@ describe('a restore from the trash', () => {
       "the app's volume is on a node without a trash",
       'NO_TRASH',
       [createApp('/db')],
-      [{ entries }, { state: 'older' }],
+      [{ entries }, { state: 'upstream' }],
     ],
     ['the definition is unknown', 'NO_DEFINITION', [], [{ entries }]],
   ])('changes nothing if %s', async (_, code, apps, agents) => {

@@ -70,31 +70,6 @@ describe('claims of clusters', () => {
     expect(readdirSync(claims)).toHaveLength(1);
   });
 
-  it('are known from the files of 57d14b0 too', async () => {
-    const one = clusterFolder('one');
-    mkdirSync(claims);
-    const taskPorts = [
-      { begin: 20_000, end: 20_019 },
-      { begin: 20_020, end: 20_039 },
-    ];
-    const claim = {
-      cluster: 'one',
-      uid: 0,
-      folder: one,
-      addresses: ['127.1.2.1', '127.1.2.2'],
-      ports: [2181],
-      blocks: [],
-    };
-    writeFileSync(join(claims, '0-0123456789abcdef.json'), JSON.stringify({ ...claim, taskPorts }));
-    writeFileSync(join(claims, '0-0123456789abcdee.json'), '{');
-    writeFileSync(join(claims, '0-0123456789abcde0.json'), '{}');
-    const resources = ['127.1.2', ...taskPorts];
-    expect(readClaims(claims)).toEqual(resources.map((resource) => ({ resource, cluster: one })));
-    expect(readClaims(claims, one)).toEqual([]);
-    await rm(one, { recursive: true });
-    expect(readClaims(claims)).toEqual([]);
-  });
-
   it('keep their files when they are claimed again, since their times are renewed', async () => {
     const one = clusterFolder('one');
     await writeClaims(claims, one, ['127.1.2', { begin: 20_000, end: 20_059 }]);

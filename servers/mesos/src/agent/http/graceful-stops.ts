@@ -9,26 +9,23 @@ const maxGraceMs = 2_000_000_000;
 
 /** The routes that `#protocols/devcluster/graceful-stops` describes. */
 export function gracefulStopRoutes(gracefulStops: GracefulStops): Route[] {
-  const sharedPath = new RegExp(`^${gracefulStopsPath}$`);
-  const ownPath = new RegExp(`^${gracefulStopsPath}/(?<id>[^/]+)$`);
+  const path = new RegExp(`^${gracefulStopsPath}/(?<id>[^/]+)$`);
   return [
     {
       method: 'GET',
-      path: ownPath,
+      path,
       handler: async (request) => ({ status: 200, body: gracefulStops.readProgress(idOf(request)) }),
     },
-    ...[sharedPath, ownPath].flatMap((path): Route[] => [
-      { method: 'PUT', path, handler: (request) => acceptRequest(gracefulStops, request) },
-      {
-        method: 'DELETE',
-        path,
-        handler: async (request) => ({ status: 200, body: gracefulStops.withdraw(idOf(request)) }),
-      },
-    ]),
+    { method: 'PUT', path, handler: (request) => acceptRequest(gracefulStops, request) },
+    {
+      method: 'DELETE',
+      path,
+      handler: async (request) => ({ status: 200, body: gracefulStops.withdraw(idOf(request)) }),
+    },
   ];
 }
 
-const idOf = ({ params }: HttpRequest): string => params.id ?? '';
+const idOf = ({ params }: HttpRequest): string => params.id!;
 
 async function acceptRequest(gracefulStops: GracefulStops, request: HttpRequest): Promise<HttpResult> {
   const { volumes, taskIds } = await readJsonBody<GracefulStopRequest>(request);

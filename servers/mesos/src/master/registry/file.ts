@@ -27,7 +27,7 @@ export interface RegistryState {
   policies?: unknown;
 }
 
-export function registryFile(workDir: string): string {
+function registryFile(workDir: string): string {
   return join(workDir, 'registry.json');
 }
 

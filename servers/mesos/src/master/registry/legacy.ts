@@ -1,20 +1,16 @@
-import { mkdir } from 'node:fs/promises';
 import { masterAddress } from '#protocols/mesos/leader';
 import type { MasterInfo } from '#protocols/mesos/types';
-import { createLimiter } from '#support/async/limiter';
-import { writeFileAtomic } from '#support/files/file-io';
 import { httpCall } from '#support/http/client';
-import { HttpError, type Route } from '#support/http/server';
+import type { Route } from '#support/http/server';
 import type { Logger } from '#support/logging/logger';
 import type { Network } from '#support/net/network';
 import type { Clock } from '#support/time/clock';
-import { parseRegistryState, type RegistryState, readRegistryFile, registryFile, toAgentRecords } from './file.ts';
+import { parseRegistryState, type RegistryState, readRegistryFile, toAgentRecords } from './file.ts';
 import type { AgentRecords } from './records.ts';
 
 /**
- * Supports the registry of the first two releases. There, each master had a copy of the registry in a file, and the
- * leader sent it to this path of the others at each change. Masters still accept such copies, since `up` replaces the
- * nodes of a running cluster one at a time. The first leader of a later release imports the latest copy.
+ * Imports the registry of the first two releases, in which each master had a copy in a file. The first leader reads the
+ * other masters' copies at this path, and imports the latest one.
  */
 const legacyRoutePath = '/internal/registry';
 const requestTimeoutMs = 1000;
@@ -68,37 +64,14 @@ function isLater({ revision: a }: RegistryState, { revision: b }: RegistryState,
   return a.elected > b.elected || (a.elected === b.elected && a.count > b.count);
 }
 
-/** The routes by which other masters read and replace this master's copy. */
-export function legacyRegistryRoutes(
-  workDir: string,
-  leader: () => unknown,
-  { clock, log }: Pick<LegacyRegistryOptions, 'clock' | 'log'>,
-): Route[] {
-  const oneAtATime = createLimiter(1);
-  return [
-    {
-      method: 'GET',
-      path: new RegExp(`^${legacyRoutePath}$`),
-      async handler() {
-        const state = await readRegistryFile(workDir, log);
-        return state ? { status: 200, body: state } : { status: 404 };
-      },
+/** The route by which other masters read this master's copy. */
+export function legacyRegistryRoute(workDir: string, log: Logger): Route {
+  return {
+    method: 'GET',
+    path: new RegExp(`^${legacyRoutePath}$`),
+    async handler() {
+      const state = await readRegistryFile(workDir, log);
+      return state ? { status: 200, body: state } : { status: 404 };
     },
-    {
-      method: 'PUT',
-      path: new RegExp(`^${legacyRoutePath}$`),
-      async handler(request) {
-        const state = parseRegistryState((await request.body()).toString('utf8'));
-        if (!state) throw new HttpError(400, 'Expecting a registry');
-        return oneAtATime(async () => {
-          const ownCopy = await readRegistryFile(workDir, log);
-          if (leader() || (ownCopy && !isLater(state, ownCopy, clock.now())))
-            throw new HttpError(409, 'This master has a later registry');
-          await mkdir(workDir, { recursive: true, mode: 0o700 });
-          await writeFileAtomic(registryFile(workDir), JSON.stringify(state));
-          return { status: 200 };
-        });
-      },
-    },
-  ];
+  };
 }

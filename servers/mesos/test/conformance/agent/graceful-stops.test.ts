@@ -28,9 +28,9 @@ const volume: Resource = {
   reservations: [{ role: 'web' }],
 };
 
-const put = (body: unknown) => httpJson(url, { method: 'PUT', json: body });
+const put = (body: unknown) => httpJson(`${url}/request`, { method: 'PUT', json: body });
 const requestTenSeconds = (id = 'rows') => put({ volumes: [{ id, graceMs: 10_000 }] });
-const withdraw = async () => (await httpJson(url, { method: 'DELETE' })).json;
+const withdraw = async () => (await httpJson(`${url}/request`, { method: 'DELETE' })).json;
 
 /** Kills a task that ignores SIGTERM, and lets it exit after that many seconds. @returns its last message */
 async function killSlowTask(seconds: number, more: Partial<TaskInfo> = {}) {
@@ -82,7 +82,7 @@ describe('a grace period that is requested for a volume', () => {
   });
 });
 
-describe('a request with an id of its own', () => {
+describe('a request that names its tasks', () => {
   const volumes = [{ id: 'rows', graceMs: 10_000 }];
   const putOwn = (id: string, taskIds: unknown) =>
     httpJson(`${url}/${id}`, { method: 'PUT', json: { volumes, taskIds } });

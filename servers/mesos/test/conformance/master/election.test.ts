@@ -3,7 +3,6 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
-import { encodeMasterInfo, toMasterInfo } from '#protocols/mesos/leader';
 import { createZooKeeperClient } from '#protocols/zookeeper/client';
 import { noLogger } from '#support/logging/logger';
 import { createNetwork } from '#support/net/network';
@@ -351,30 +350,6 @@ describe('the first leader after an update', () => {
     await second.stop();
     const third = await contend(await withFile(earlier('latest', { elected: 3, count: 1 })));
     expect(await third.json('/slaves')).toMatchObject({ slaves: [], recovered_slaves: [] });
-  });
-
-  it('has what a leader of the earlier version sent to this master', async () => {
-    const { zookeeper, contend } = await begin();
-    const client = clientOf(zookeeper.connect);
-    await client.ensurePath('/mesos');
-    const info = toMasterInfo({ id: 'earlier', ip: '127.0.0.1', port: 1, hostname: '127.0.0.1', version: '1.11.0' });
-    const leading = await client.create('/mesos/json.info_', encodeMasterInfo(info), { mode: 'ephemeralSequential' });
-    const next = await contend(await withFile(earlier('older', { elected: 1, count: 1 })));
-    await contend();
-    const send = async (body: string) =>
-      (
-        await next.request('/internal/registry', {
-          method: 'PUT',
-          body,
-          headers: { 'Content-Type': 'application/json' },
-        })
-      ).status;
-    expect(await send(earlier('newer', { elected: 1, count: 3 }))).toBe(200);
-    expect(await send(earlier('overtaken', { elected: 1, count: 2 }))).toBe(409);
-    expect(await send('{}')).toBe(400);
-    await client.delete(leading);
-    await untilLeading(next);
-    expect(await next.json('/slaves')).toMatchObject(known('newer'));
   });
 });
 

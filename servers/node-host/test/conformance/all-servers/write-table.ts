@@ -288,10 +288,6 @@ export const writesTestedElsewhere: Table<[file: string, test: string]> = {
       'servers/mesos/test/conformance/master/operator.test.ts',
       'reports changes of frameworks, tasks and agents, in the form of the recorded events',
     ],
-    'PUT /internal/registry': [
-      'servers/mesos/test/conformance/master/election.test.ts',
-      'has what a leader of the earlier version sent to this master',
-    ],
   },
   agent: {
     'POST /api/v1': [
@@ -313,14 +309,6 @@ export const writesTestedElsewhere: Table<[file: string, test: string]> = {
     'DELETE /devcluster/trash/pause': [
       'servers/mesos/test/unit/agent/trash/trash.test.ts',
       'nothing is evicted between PUT and DELETE /pause',
-    ],
-    'PUT /devcluster/graceful-stops': [
-      'servers/mesos/test/conformance/agent/graceful-stops.test.ts',
-      'outlasts the default one',
-    ],
-    'DELETE /devcluster/graceful-stops': [
-      'servers/mesos/test/conformance/agent/graceful-stops.test.ts',
-      'ends with a kill that is reported',
     ],
     'PUT /devcluster/graceful-stops/:id': [
       'servers/mesos/test/conformance/agent/graceful-stops.test.ts',

@@ -24,7 +24,7 @@ function createRecorder() {
     const task = { taskId, portIndex: 0, startingUntil: clock.now() - ageMs + startUpMs };
     recordRequest({ log: noLogger, clock, failedRequests }, { exchange, startedAt: 0, task, ...fields });
   };
-  const listRecovered = () => failedRequests.list().map(({ spans }) => spans?.at(-1)?.succeededAt !== undefined);
+  const listRecovered = () => failedRequests.list().map(({ spans }) => spans.at(-1)?.succeededAt !== undefined);
   return { clock, record, list: failedRequests.list, listRecovered };
 }
 
@@ -64,7 +64,7 @@ it('keeps the newest 200 tasks, each for ten minutes', () => {
 it('counts four routes of a task separately, whatever ids they have, and the others together', () => {
   const counts = createFailedRequestCounts(createManualClock());
   for (const path of ['orders/1', 'orders/2', 'a', 'b', 'c', 'd', 'e', 'a'])
-    counts.add({ taskId: 'web.1', portIndex: 0, status: 500, request: `GET /${path}` });
+    counts.add({ taskId: 'web.1', portIndex: 0, status: 500, request: `GET /${path}`, durationMs: 1 });
   expect(Object.fromEntries(counts.list().map(({ request, count }) => [request, count]))).toEqual({
     'GET /orders/2': 2,
     'GET /a': 2,

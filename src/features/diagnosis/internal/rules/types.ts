@@ -16,7 +16,7 @@ export interface Situation {
   peers: readonly Workload[];
   /** The task that is stuck or has ended. An app that waits for a node has none. */
   task?: TaskProfile | undefined;
-  /** What the task's agent saw. Of an upstream or older agent, only the output is known. */
+  /** What the task's agent saw. Of an upstream agent, only the output is known. */
   seen: Partial<TaskInspection>;
   /** Whether the task has worked before, so that its earlier output says nothing about the failure. */
   hasWorked?: boolean;

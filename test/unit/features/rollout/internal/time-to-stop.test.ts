@@ -66,8 +66,10 @@ it('only warns of an unreachable agent', async () => {
   expect(warnings).toEqual([expect.stringContaining('the agent of node-1 is unreachable')]);
 });
 
-it.each(['upstream', 'older'] as const)('warns once of an %s agent', async (state) => {
-  expect((await prepareChanges([restart, restart], state)).warnings).toEqual([expect.stringContaining(`an ${state} `)]);
+it('warns once of an upstream agent', async () => {
+  expect((await prepareChanges([restart, restart], 'upstream')).warnings).toEqual([
+    expect.stringContaining('an upstream '),
+  ]);
 });
 
 it.each<[string, AgentState, string[]]>([
