@@ -10,6 +10,7 @@ import type { ClusterContext } from './context.ts';
 import { isPlanned } from './state/record.ts';
 import { buildAllocationRequest } from './up/allocate.ts';
 import { chooseGate } from './up/choose-gate.ts';
+import { canGainForwarder } from './up/close-cluster.ts';
 import { omitProxyPasswords } from './up/proxy-passwords.ts';
 
 interface ComposeOptions {
@@ -36,13 +37,15 @@ export async function buildComposeProject(
       adaptCommands('Start the cluster with `devcluster up`'),
     );
   const existing = isPlanned(record) && record.runtime === 'docker' ? record : undefined;
-  // A Compose file makes a new cluster, so it gets a gate even if the existing cluster has none.
+  // A Compose file makes a new cluster, so it is as closed to other users as a new one, whatever the existing one has.
   const compose = (input: PlanInput) => {
     const plan = makePlan({ ...input, gate: chooseGate(input) });
     const warning = describeMissingGate({ config: input.config, plan });
     if (warning) context.progress.warn(warning);
     return composeCluster(env, plan, input.allocation);
   };
+  if (existing && (await canGainForwarder(context, existing)))
+    return compose({ ...existing, allocation: { ...existing.allocation, forwarded: true } });
   // Compose can't open a tunnel, so such a cluster needs other addresses.
   if (existing && !existing.allocation.isTunneled) return compose(existing);
   const engine = existing?.engine ?? (config.engine === 'auto' ? 'embedded' : config.engine);

@@ -47,7 +47,7 @@ export interface UpResult extends OpenCluster {
   leaders: Leaders;
   /**
    * - `created`: the cluster is ready for the first time, possibly with data that `down --keep-data` had kept.
-   * - `changed`: nodes were added or removed, units were restarted, or the router was replaced.
+   * - `changed`: nodes were added or removed, units were restarted, or the router or the port forwarder is new.
    * - `repaired`: parts that were down, paused or partitioned run again.
    * - `unchanged`: everything already ran as configured.
    */
@@ -188,8 +188,11 @@ function determineOutcome({ previous }: UpRun, cluster: PlannedCluster, startup:
   const hasAddedOrRemovedNodes = addedNodes.length > 0 || removedNodes.length > 0;
   // The deferred units are a subset of the outdated ones. All other outdated units now run with the new plan.
   const hasReconfiguredUnits = cluster.record.outdatedUnits.length > startup.deferredUnits.length;
-  const hasOtherRouter = JSON.stringify(previous.plan?.router) !== JSON.stringify(cluster.record.plan.router);
+  const { router, portForwarder } = cluster.record.plan;
+  const hasOtherRouter = JSON.stringify(previous.plan?.router) !== JSON.stringify(router);
+  const hasNewForwarder = portForwarder !== undefined && previous.plan?.portForwarder === undefined;
+  const hasOtherNetwork = hasOtherRouter || hasNewForwarder;
   const hasRestartedUnits = startup.wereAllStopped || startup.restarts.length > 0;
-  if (hasAddedOrRemovedNodes || hasReconfiguredUnits || hasOtherRouter || hasRestartedUnits) return 'changed';
+  if (hasAddedOrRemovedNodes || hasReconfiguredUnits || hasOtherNetwork || hasRestartedUnits) return 'changed';
   return startup.actions.length > 0 || startup.wasRouterDown ? 'repaired' : 'unchanged';
 }

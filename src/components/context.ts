@@ -21,8 +21,6 @@ export interface ComponentContext {
   /** The engine of each component. */
   engines: Readonly<Record<Component, Engine>>;
   marathonPrincipal?: string | undefined;
-  /** The services that an existing cluster has had so far. */
-  earlierServices?: readonly ServicePlan[] | undefined;
 }
 
 /** Returns the engine of the cluster's components, or `mixed`. Components without an upstream program don't count. */

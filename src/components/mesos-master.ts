@@ -43,7 +43,10 @@ function plan(context: ComponentContext): ServicePlan<{ url: string }> {
       hostname_lookup: 'false',
       cluster: config.name,
       ...selectTimingSettings('mesos-master', context),
-      ...(usesDefaultSession(context) && { zk_session_timeout: undefined }),
+      // An upstream leader ends when its ZooKeeper session expires, and two seconds don't outlast an election there.
+      // Mesos advises a session below the agents' total ping timeout, but only to save attempts to register with a lost
+      // leader. Source: `agent_ping_timeout` in src/master/flags.cpp.
+      ...(context.engine === 'mesos' && { zk_session_timeout: undefined }),
     },
     userSettings,
     'MESOS_',
@@ -61,19 +64,6 @@ function plan(context: ComponentContext): ServicePlan<{ url: string }> {
     url,
     probe: { url },
   });
-}
-
-/**
- * An upstream leader ends when its ZooKeeper session expires, and two seconds don't outlast an election in ZooKeeper.
- * Masters that already have the short session keep it, since another flag would restart them and their Marathon.
- *
- * Mesos advises a session below the agents' total ping timeout, but only to save attempts to register with a lost leader.
- * That timeout stays short, so that a lost node is noticed soon. Source: `agent_ping_timeout` in src/master/flags.cpp.
- */
-function usesDefaultSession({ engine, earlierServices = [] }: ComponentContext): boolean {
-  const hasShortSession = ({ component, args }: ServicePlan) =>
-    component === 'mesos-master' && args.includes('--zk_session_timeout=2secs');
-  return engine === 'mesos' && !earlierServices.some(hasShortSession);
 }
 
 /**

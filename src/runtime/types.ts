@@ -374,6 +374,8 @@ export interface Runtime {
   assertCanIsolate?(settings: Pick<AllocationRequest, 'dockerNetworks' | 'publish' | 'subnet'>): Promise<void>;
   /** Whether the gateway of the cluster's network is a router; undefined if there is no network. @internal */
   hasIsolatedNetwork?(cluster: string): Promise<boolean | undefined>;
+  /** Whether it is certain that a new cluster would get the port forwarder in this machine's network. @internal */
+  canForwardPorts?(existing: { name: string; image: string | undefined }, timeoutSeconds: number): Promise<boolean>;
   /** Opens the cluster's tunnel again, if that has ended while the cluster runs. @returns whether it has done so */
   reviveTunnel?(plan: ClusterPlan, signal: AbortSignal): Promise<boolean>;
   /** Revives the tunnel whenever its process has ended, until the signal aborts. @internal */

@@ -28,14 +28,11 @@ export interface PlanInput {
   marathonPrincipal?: string | undefined;
   /** Is set if the upstream programs get a gate. */
   gate?: { sudoUid?: number | undefined } | undefined;
-  /** The plan that an existing cluster has had so far. */
-  plan?: ClusterPlan | undefined;
 }
 
 /** Plans everything that will run. Pure: the same input gives the same plan. */
 export function makePlan(input: PlanInput): ClusterPlan {
   const { config, allocation, runtime, engine, marathonPrincipal, gate } = input;
-  const earlierServices = input.plan?.nodes.flatMap(servicesOf);
   const nodeAllocations = new Map(allocation.nodes.map((nodeAllocation) => [nodeAllocation.name, nodeAllocation]));
   const allocationOf = (node: NodeConfig): NodeAllocation => {
     const nodeAllocation = nodeAllocations.get(node.name);
@@ -58,7 +55,6 @@ export function makePlan(input: PlanInput): ClusterPlan {
       engine: engines[component],
       engines,
       marathonPrincipal,
-      earlierServices,
     });
     const services = componentsOf(node, listEnabledComponents(config)).map((component) =>
       componentDefinitions[component].plan(contextOf(component)),

@@ -44,6 +44,11 @@ export function gateOf({ units }: Pick<NodePlan, 'units'>): UnitPlan['gate'] {
   return units.find(({ gate }) => gate)?.gate;
 }
 
+/** Whether the node has upstream programs, which can't check who connects, and no gate in front of them. */
+export function needsGate(node: NodePlan): boolean {
+  return !gateOf(node) && servicesOf(node).some(({ engine }) => engine === 'mesos');
+}
+
 /** The components that a cluster has. */
 export function componentsIn({ nodes }: Pick<ClusterPlan, 'nodes'>): Component[] {
   return components.filter((component) => nodes.some((node) => hasService(node, component)));

@@ -13,9 +13,11 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { gatePort } from '#protocols/devcluster/gate';
 import { sidecarConsolePort } from '#protocols/devcluster/sidecar';
 import { httpCall } from '#support/http/client';
-import { createRecordStore } from '../../src/cluster/state/record.ts';
+import { createRecordStore, type PlannedRecord } from '../../src/cluster/state/record.ts';
 import type { StatusDocument } from '../../src/cluster/status.ts';
+import { portForwarderName } from '../../src/components/docker-names.ts';
 import { imagePaths } from '../../src/runtime/docker/images/embedded-image.ts';
+import { makePlan } from '../../src/topology/plan.ts';
 import type { ClusterPlan, NodePlan } from '../../src/topology/types.ts';
 import { createWorkspace, type Workspace } from '../integration/workspace.ts';
 import { freePorts } from '../support/free-ports.ts';
@@ -80,6 +82,22 @@ async function startCluster(workspace: Workspace, settings: object) {
   await writeFile(join(workspace.folder, 'devcluster.yml'), JSON.stringify(config));
   const status = await workspace.spawn('up', '--json').json<StatusDocument>();
   return { status, plan: (await createRecordStore(workspace.environment).read(workspace.cluster))!.plan! };
+}
+
+/** Starts an existing cluster again from a changed record, with an app that shows whether its data stays. */
+async function reopenCluster(workspace: Workspace, change: (record: PlannedRecord) => PlannedRecord): Promise<void> {
+  await writeFile(join(workspace.folder, 'app.json'), JSON.stringify({ id: '/kept', cmd: 'true', instances: 0 }));
+  await workspace.spawn('deploy', 'app.json', '--json').json();
+  const records = createRecordStore(workspace.environment);
+  const record = change((await records.read(workspace.cluster)) as PlannedRecord);
+  await workspace.spawn('down', '--keep-data', '--json').json();
+  if (!record.allocation.forwarded) await new Docker().getVolume(portForwarderName(workspace.cluster)).remove();
+  await records.write({ ...record, phase: 'stopped', plan: makePlan(record) });
+  await workspace.spawn('start', '--json').json();
+}
+
+async function expectKeptApp({ endpoints }: ClusterPlan): Promise<void> {
+  expect((await httpCall(`${endpoints.marathon[0]}/v2/apps/kept`)).status).toBe(200);
 }
 
 async function openConnection(options: TcpNetConnectOpts): Promise<Socket> {
@@ -185,6 +203,21 @@ describe.skipIf(none)('embedded servers in Docker', () => {
   });
 });
 
+it.skipIf(none)('`up` closes the published ports of an existing cluster, which keeps its addresses and apps', async () => {
+  const workspace = await createDockerWorkspace();
+  onTestFinished(() => workspace.close());
+  const settings = { nodes: [{ ports: 4 }] };
+  const { endpoints } = (await startCluster(workspace, settings)).plan;
+  const marathon = `${endpoints.marathon[0]}/ping`;
+  await reopenCluster(workspace, (record) => ({ ...record, allocation: { ...record.allocation, forwarded: false } }));
+  expect(await askAs(otherUser, marathon)).toBe(0);
+
+  const { plan } = await startCluster(workspace, settings);
+  expect(plan.endpoints).toEqual(endpoints);
+  expect(refusals).toContain(await askAs(otherUser, marathon));
+  await expectKeptApp(plan);
+});
+
 describe.skipIf(none)('upstream programs', () => {
   const images = toImageSettings({ 'mesos-master': testImages.mesos, 'mesos-agent': testImages.mesos }, {});
   const settings = { ...images, nodes: [{ ports: 4 }], network: {} };
@@ -221,6 +254,18 @@ describe.skipIf(none)('upstream programs', () => {
     const ephemeralUrl = await listenInNode(workspace, gated.plan);
     expect((await httpCall(ephemeralUrl, { headers: { Host: 'app.test' } })).status).toBe(200);
     expect(refusals).toContain(await askAs(otherUser, ephemeralUrl));
+  });
+
+  it('get a gate from `up` if their cluster has none, and keep their apps', async () => {
+    const workspace = await openWorkspace();
+    const master = locateMaster((await startCluster(workspace, settings)).plan);
+    await reopenCluster(workspace, (record) => ({ ...record, gate: undefined }));
+    expect(await askAs(otherUser, master)).toBe(0);
+
+    const { plan } = await startCluster(workspace, settings);
+    expect(refusals).toContain(await askAs(otherUser, master));
+    expect(await askAs(0, master)).toBe(0);
+    await expectKeptApp(plan);
   });
 
   it('keep their gate through faults and restarts, admit the user behind sudo, and lose it when shared or without Perl', async () => {

@@ -5,7 +5,7 @@ import { adaptCommands } from '#support/command-lines';
 import { isPublished } from '../../config/defaults.ts';
 import { canIdentifyPeers, othersHaveLogins } from '../../runtime/process/access.ts';
 import type { AccessProblems } from '../../runtime/types.ts';
-import { gateOf, servicesOf } from '../../topology/services.ts';
+import { needsGate } from '../../topology/services.ts';
 import type { PlannedRecord } from '../state/record.ts';
 import { credentialsOf } from './credentials.ts';
 
@@ -40,17 +40,14 @@ export function describeMissingGate(cluster: ProtectedCluster, problems?: Access
 }
 
 function findMissingGate({ config, plan }: ProtectedCluster): MissingProtection | undefined {
-  // The engine `mesos` stands for upstream programs.
-  const isOpen = plan.nodes.some((node) => !gateOf(node) && servicesOf(node).some(({ engine }) => engine === 'mesos'));
-  if (!isOpen) return undefined;
+  if (!plan.nodes.some(needsGate)) return undefined;
   if (plan.runtime === 'process') return describeImpossibleGate('local-processes');
   if (isPublished(config.network)) return describeImpossibleGate('published-address');
   if (!plan.portForwarder) return describeImpossibleGate('published-ports');
   return {
     name: 'gate',
-    title:
-      'The upstream programs have no gate against other users and web pages, since the cluster was created without one',
-    hint: adaptCommands('To add it and keep the data, run `devcluster down --keep-data`, and then `devcluster up`.'),
+    title: 'The upstream programs have no gate against other users and web pages yet',
+    hint: adaptCommands('Run `devcluster up`.'),
   };
 }
 

@@ -73,7 +73,7 @@ export interface ClusterRecord extends Stamped {
   registeredAgents?: RegisteredAgents | undefined;
   /** The principal of an upstream Marathon. Masters refuse a change, so clusters and data without one never get one. */
   marathonPrincipal?: string | undefined;
-  /** Is set if the cluster was created with a gate. `sudoUid` is the user who created it through `sudo`. */
+  /** Is set if the upstream programs get a gate. `sudoUid` is the user who set the gate up through `sudo`. */
   gate?: { sudoUid?: number | undefined } | undefined;
   /** Is set while the allocation of kept data still has the addresses of other `network` settings. */
   needsNewAddresses?: boolean | undefined;

@@ -14,6 +14,7 @@ import { withCredentials } from '../access/credentials.ts';
 import { reportMissingParts, reportSubnetChange } from '../nodes/missing-parts.ts';
 import { removeKeepingData } from '../nodes/stop-nodes.ts';
 import { type ClusterRecord, isPlanned } from '../state/record.ts';
+import { closeToOtherUsers } from './close-cluster.ts';
 import { canFallBack, fallBackToProcesses } from './docker-fallback.ts';
 import { removeOutdatedNetwork } from './isolation.ts';
 import type { UpRun } from './run.ts';
@@ -26,11 +27,12 @@ export interface AllocatedCluster {
 
 /** Reserves addresses and ports, and tells the user what is new about them. */
 export async function allocateAddresses(run: UpRun): Promise<AllocatedCluster> {
-  const { context, previous, record: initialRecord } = run;
+  const { context, previous } = run;
   const { progress } = context;
   if (isPlanned(previous) && previous.phase !== 'creating')
     await reportMissingParts(context, await context.runtime(previous.runtime), previous.plan, run.daemonMismatch);
   await removeOutdatedNetwork(run);
+  const initialRecord = await closeToOtherUsers(run);
   const { record, runtime, reserved: reservedAllocation } = await reserveWithFallback(run, initialRecord);
   const allocation = withCredentials(reservedAllocation, record.allocation, record.config, record.runtime);
   trace('addresses and ports reserved');

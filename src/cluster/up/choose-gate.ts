@@ -4,7 +4,7 @@ import { findSudoUid } from '../../runtime/process/access.ts';
 import type { ClusterRecord } from '../state/record.ts';
 
 /**
- * Chooses the gate of a new cluster. A shared cluster gets one that redirects nothing, so that it closes when the
+ * Chooses the gate of a cluster that has none. A shared cluster gets one that redirects nothing, so that it closes when the
  * sharing ends.
  * @param kept the record that `down --keep-data` left
  */

@@ -57,6 +57,7 @@ export async function prepareRun(context: ClusterContext, options: UpOptions): P
     ...base,
     config: omitProxyPasswords(closedConfig, base.engine, base.allocation?.imageSet),
     registeredAgents,
+    gate: previous?.gate ?? chooseGate({ ...base, config }, keptRecord),
     ...recordCheckout(loaded, storedRecord),
     overrides: { ...storedRecord?.overrides, ...loaded.overrides },
     ...(owner && { owner }),
@@ -131,7 +132,6 @@ async function createInitialRecord(
     record.marathonPrincipal = record.hasData ? kept?.marathonPrincipal : newMarathonPrincipal;
     record.dockerDaemon = kept ? kept.dockerDaemon : daemons?.current;
   }
-  record.gate = chooseGate(record, kept);
   if (!kept?.allocation) return record;
   if (needsNewAddresses(kept, config)) record.needsNewAddresses = true;
   const { allocation, removedNodeAllocations, removedNodeVolumes } = kept;

@@ -1,4 +1,4 @@
-import { gateOf, servicesOf } from '../../topology/services.ts';
+import { needsGate, servicesOf } from '../../topology/services.ts';
 import type { ClusterPlan } from '../../topology/types.ts';
 import { isMadeBySudo, othersHaveLogins, rootOwnerNote } from '../process/access.ts';
 
@@ -24,7 +24,5 @@ function listOtherUserNotes({ nodes, portForwarder }: ClusterPlan, gateProblem: 
   // Web pages reach the programs too, so a failed gate matters even on a machine with one user.
   if (gateProblem !== undefined) return [openNote];
   if (isMadeBySudo() && portForwarder.sudoUid === undefined) return [rootOwnerNote];
-  // The engine `mesos` stands for upstream programs, which can't check who connects.
-  const isOpen = nodes.some((node) => !gateOf(node) && servicesOf(node).some(({ engine }) => engine === 'mesos'));
-  return isOpen && othersHaveLogins() ? [openNote] : [];
+  return nodes.some(needsGate) && othersHaveLogins() ? [openNote] : [];
 }

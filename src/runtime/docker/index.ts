@@ -39,6 +39,7 @@ import { assertCanIsolate } from './network/isolation-check.ts';
 import { findNetworks } from './network/named-networks.ts';
 import { hasIsolatedNetwork } from './network/network.ts';
 import { closeIdlePorts, readAccessProblems } from './network/port-forwarder.ts';
+import { canForwardPorts } from './network/probe.ts';
 import { inspectRouter } from './network/router.ts';
 import { readVolumeFile } from './node-files.ts';
 import { inspectClusterPorts, openClusterPorts } from './ports.ts';
@@ -98,6 +99,8 @@ export function createDockerRuntime(options: RuntimeOptions): Runtime {
     inspectRouter: (router) => engine.with((docker) => inspectRouter(docker, router)),
     assertCanIsolate: (settings) => assertCanIsolate(engine, settings),
     hasIsolatedNetwork: (cluster) => engine.with((docker) => hasIsolatedNetwork(docker, cluster)),
+    canForwardPorts: (existing, timeoutSeconds) =>
+      canForwardPorts(engine, existing.name, () => embeddedImage(runtimeState, { existing, timeoutSeconds })),
     reviveTunnel: (plan, signal) => reviveTunnel(runtimeState, plan, signal),
     keepTunnelOpen: (plan, signal) => keepTunnelOpen(runtimeState, plan, signal),
     describeLostConnection: (plan) => describeLostTunnel(paths.cluster(plan.name).folder),

@@ -23,7 +23,8 @@ export interface ExistingRoute {
 }
 
 /**
- * An existing cluster keeps its route, since with another one it would find its own ports taken.
+ * An existing cluster keeps its route, since with another one it would find its own ports taken. To end published
+ * ports, `up` removes the containers, and changes the recorded route.
  * @param publish the setting `network.publish`
  */
 export function decideRoute(machine: EngineMachine, publish: string | undefined, existing?: ExistingRoute): Route {

@@ -24,6 +24,8 @@ export interface NetworkView {
   nameservers: string[];
   /** Is only true if the container has certainly been in another network namespace than this process. */
   isSeparate: boolean;
+  /** Is only true if the container has certainly been in this process's network namespace. */
+  isShared: boolean;
 }
 
 /** One container answers both questions, since each takes the engine a third of a second. */
@@ -39,6 +41,7 @@ export async function probeNetwork(
   return {
     nameservers: parseNameservers(lines.join('\n')),
     isSeparate: namespace !== undefined && ownNamespace !== undefined && namespace !== ownNamespace,
+    isShared: namespace !== undefined && namespace === ownNamespace,
   };
 }
 
@@ -48,6 +51,18 @@ export async function probeMachine(engine: DockerEngine, image: string): Promise
   if (!machine.sharesNetwork || machine.isLoopbackUnreachable) return machine;
   const view = await engine.with((docker) => probeNetwork(docker, { image }, 'host')).catch(fallBackTo(undefined));
   return view?.isSeparate ? withSeparateNetwork(machine) : machine;
+}
+
+/** Whether the port forwarder would run in this process's network. If the probe fails, the result is false. */
+export async function canForwardPorts(
+  engine: DockerEngine,
+  cluster: string,
+  ensureImage: () => Promise<string>,
+): Promise<boolean> {
+  if (!(await engine.machine()).sharesNetwork) return false;
+  const probe = { cluster, image: await ensureImage() };
+  const view = await engine.with((docker) => probeNetwork(docker, probe, 'host')).catch(fallBackTo(undefined));
+  return view?.isShared === true;
 }
 
 /** Runs a command in a temporary container, and returns the lines of its output. */

@@ -35,7 +35,7 @@ async function report({ raw = {}, forwarded = true, isTunneled, problems = {}, .
 describe('an existing cluster', () => {
   it.each<[string, Setup]>([
     ['this Docker publishes their ports', { gate: {}, forwarded: false }],
-    ['created without one', {}],
+    ['web pages yet', {}],
     ['network.publish', { raw: { network: { share: false, publish: '192.0.2.1' } } }],
     ['outside Docker', { raw: upstreamZooKeeper, runtime: 'process', engine: 'embedded', forwarded: false }],
     ['the kernel refuses', { gate: {}, problems: { gateProblem: 'the kernel refuses' } }],
