@@ -1,5 +1,6 @@
 import { adaptCommands } from '#support/command-lines';
 import { newMarathonPrincipal } from '../components/marathon.ts';
+import { resolveEngine } from '../config/defaults.ts';
 import { createIsolationError, inheritAllowedHosts, isIsolated } from '../config/isolation.ts';
 import type { ClusterConfig } from '../config/types.ts';
 import type { ComposeProject } from '../runtime/docker/compose.ts';
@@ -48,7 +49,7 @@ export async function buildComposeProject(
     return compose({ ...existing, allocation: { ...existing.allocation, forwarded: true } });
   // Compose can't open a tunnel, so such a cluster needs other addresses.
   if (existing && !existing.allocation.isTunneled) return compose(existing);
-  const engine = existing?.engine ?? (config.engine === 'auto' ? 'embedded' : config.engine);
+  const engine = existing?.engine ?? resolveEngine(config);
   const preview = await previewAllocation(env, buildAllocationRequest(config, engine));
   const request = { config, configFolder, imageSet: preview.imageSet ?? 'clusterd', signal: context.signal };
   const clusterdTag = await (await context.runtime('docker')).chooseClusterdTag?.(request);

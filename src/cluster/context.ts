@@ -7,7 +7,6 @@ import {
   mayRunIncompatibleNode,
   runsIncompatibleNode,
 } from '../compatibility/node-programs.ts';
-import { chooseSuitableImageSet, clusterdTags, type EngineTraits, listNeededImages } from '../components/image-sets.ts';
 import type { ClusterConfig, RuntimeKind } from '../config/types.ts';
 import { type DockerDetection, detectDocker } from '../runtime/docker/engine/detect.ts';
 import { createRuntime } from '../runtime/index.ts';
@@ -25,16 +24,11 @@ export interface ClusterContext {
   signal: AbortSignal;
   runtime(kind: RuntimeKind): Promise<Runtime>;
   /** Detects the Docker engine, once per command. Resolves with undefined for the runtime `process`. */
-  detectDocker(config: ClusterConfig | Pick<ClusterConfig, 'runtime'>): Promise<DockerDetection | undefined>;
+  detectDocker(config: Pick<ClusterConfig, 'runtime'>): Promise<DockerDetection | undefined>;
   /** Checks whether a service is ready. */
   probe: typeof probe;
   /** Whether a node stops without giving more time to its tasks with volumes. The library sets this. */
   stopsQuickly?: boolean;
-}
-
-function listUpstreamImages(config: ClusterConfig, traits: EngineTraits): string[] {
-  const needed = clusterdTags.flatMap((tag) => listNeededImages(config, 'mesos', chooseSuitableImageSet(traits), tag));
-  return needed.map(({ reference }) => reference);
 }
 
 export function createClusterContext(options: {
@@ -43,7 +37,7 @@ export function createClusterContext(options: {
   signal: AbortSignal;
 }): ClusterContext {
   const runtimes = new Map<RuntimeKind, Promise<Runtime>>();
-  let detection: { result: Promise<DockerDetection>; imageSettings: string | undefined } | undefined;
+  let detection: Promise<DockerDetection> | undefined;
   const records = createRecordStore(options.env);
   return {
     records,
@@ -51,18 +45,11 @@ export function createClusterContext(options: {
     progress: options.progress,
     signal: options.signal,
     probe,
-    async detectDocker(config) {
-      const { runtime } = config;
+    async detectDocker({ runtime }) {
       if (runtime === 'process') return undefined;
-      const auto = 'name' in config && config.engine === 'auto' ? config : undefined;
-      const imageSettings = auto && JSON.stringify([auto.components, auto.images]);
-      // An earlier detection only serves `engine: auto` if it has looked for the same images.
-      if (!detection || (auto && imageSettings !== detection.imageSettings)) {
-        const listImages = auto && ((traits: EngineTraits) => listUpstreamImages(auto, traits));
-        const { env, progress, signal } = options;
-        detection = { result: detectDocker(env, { runtime, progress, signal, listImages }), imageSettings };
-      }
-      return detection.result;
+      const { env, progress, signal } = options;
+      detection ??= detectDocker(env, { runtime, progress, signal });
+      return detection;
     },
     runtime(kind) {
       const runtime = runtimes.get(kind) ?? createRuntime(kind, options);

@@ -222,7 +222,7 @@ export function chooseComponentEngine(
   const { engine: configuredEngine, image } = config.components[component];
   if (configuredEngine) return configuredEngine;
   if (engine === 'embedded' || image !== undefined) return engine;
-  // A component for which the set has no image stays embedded. With `auto` and no engine yet, the set isn't known.
+  // A component for which the set has no image stays embedded. With `set: auto` and no daemon yet, the set isn't known.
   const name = suitable ?? (config.images.set === 'auto' ? undefined : config.images.set);
   return name && imageSets[imageSetOf(config, name)].images[component] === undefined ? 'embedded' : engine;
 }

@@ -2,7 +2,7 @@ import { type Component, components, componentsOf } from '#protocols/devcluster/
 import { valueAt } from '#support/values/value-at';
 import { isLeftOut } from './enabled-components.ts';
 import { nodeDefaults, settingRows, settings, withSetting } from './settings.ts';
-import type { ClusterConfig, ComponentConfig, NodeConfig, RawConfig, RawNode } from './types.ts';
+import type { ClusterConfig, ComponentConfig, Engine, NodeConfig, RawConfig, RawNode } from './types.ts';
 
 /** The most nodes that become control nodes by default. */
 const maxControlNodes = 5;
@@ -45,6 +45,14 @@ export function applyDefaults(raw: RawConfig, defaultName: string): ClusterConfi
 /** Whether a cluster listens beyond the loopback addresses. */
 export function isPublished({ publish = '127.0.0.1' }: Pick<ClusterConfig['network'], 'publish'>): boolean {
   return !publish.startsWith('127.');
+}
+
+/**
+ * `auto` never depends on the machine, so that one file gives everybody the same cluster.
+ * @param existing the engine of an existing cluster or of its kept data, which only that engine can read
+ */
+export function resolveEngine({ engine }: Pick<ClusterConfig, 'engine'>, existing: Engine = 'embedded'): Engine {
+  return engine === 'auto' ? existing : engine;
 }
 
 /**

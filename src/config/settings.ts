@@ -100,13 +100,13 @@ export const settings = {
     choices: ['auto', 'mesos', 'embedded'],
     default: 'auto',
     description:
-      "Whether the servers are devcluster's own (embedded) or the upstream programs (mesos). Default: mesos if its images are pulled and it can run the apps",
+      "Whether the servers are devcluster's own (embedded) or the upstream programs (mesos). Default: embedded, unless the cluster exists with the other engine",
     variable: 'DEVCLUSTER_ENGINE',
     flag: {
       flags: '--engine <engine>',
       summary:
-        'the re-implemented servers (embedded) or the upstream programs (mesos); default: auto, which is mesos if ' +
-        'the upstream images are pulled and can run your apps',
+        'the re-implemented servers (embedded) or the upstream programs (mesos); default: auto, which is embedded ' +
+        'for a new cluster',
       commands: ['up', 'run', 'init'],
     },
     isKept: true,

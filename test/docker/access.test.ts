@@ -203,20 +203,23 @@ describe.skipIf(none)('embedded servers in Docker', () => {
   });
 });
 
-it.skipIf(none)('`up` closes the published ports of an existing cluster, which keeps its addresses and apps', async () => {
-  const workspace = await createDockerWorkspace();
-  onTestFinished(() => workspace.close());
-  const settings = { nodes: [{ ports: 4 }] };
-  const { endpoints } = (await startCluster(workspace, settings)).plan;
-  const marathon = `${endpoints.marathon[0]}/ping`;
-  await reopenCluster(workspace, (record) => ({ ...record, allocation: { ...record.allocation, forwarded: false } }));
-  expect(await askAs(otherUser, marathon)).toBe(0);
+it.skipIf(none)(
+  '`up` closes the published ports of an existing cluster, which keeps its addresses and apps',
+  async () => {
+    const workspace = await createDockerWorkspace();
+    onTestFinished(() => workspace.close());
+    const settings = { nodes: [{ ports: 4 }] };
+    const { endpoints } = (await startCluster(workspace, settings)).plan;
+    const marathon = `${endpoints.marathon[0]}/ping`;
+    await reopenCluster(workspace, (record) => ({ ...record, allocation: { ...record.allocation, forwarded: false } }));
+    expect(await askAs(otherUser, marathon)).toBe(0);
 
-  const { plan } = await startCluster(workspace, settings);
-  expect(plan.endpoints).toEqual(endpoints);
-  expect(refusals).toContain(await askAs(otherUser, marathon));
-  await expectKeptApp(plan);
-});
+    const { plan } = await startCluster(workspace, settings);
+    expect(plan.endpoints).toEqual(endpoints);
+    expect(refusals).toContain(await askAs(otherUser, marathon));
+    await expectKeptApp(plan);
+  },
+);
 
 describe.skipIf(none)('upstream programs', () => {
   const images = toImageSettings({ 'mesos-master': testImages.mesos, 'mesos-agent': testImages.mesos }, {});

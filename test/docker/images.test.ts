@@ -8,16 +8,13 @@ import Docker from 'dockerode';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { DevclusterError } from '#support/errors';
 import { noProgress, type Progress } from '#support/logging/progress';
-import { imageSets, listImageReferences } from '../../src/components/image-sets.ts';
 import { ensureImages, type RequiredImage } from '../../src/runtime/docker/images/ensure.ts';
 import { pruneImages } from '../../src/runtime/docker/images/prune.ts';
 import type { PullPolicy } from '../../src/runtime/types.ts';
-import { createHealthChecks } from '../integration/health-checks.ts';
 import { bin, createWorkspace, type Workspace } from '../integration/workspace.ts';
 import { skipped } from '../support/skipped.ts';
 import { noTerminal, openTerminal } from '../support/terminal.ts';
 import { recordProgress } from '../unit/features/recorded-progress.ts';
-import { nodeImage } from './cluster.ts';
 import { type FakeRegistry, startFakeRegistry } from './fake-registry.ts';
 import { engineAnswers } from './test-engine.ts';
 
@@ -285,25 +282,6 @@ describe.skipIf(none)('images of real programs', () => {
         expect(await pull()).toMatchObject([{ reference: `${name}:latest`, digest: digests[1] }]);
         expect(await readFile(join(workspace.folder, 'devcluster.lock'), 'utf8')).toBe(lock);
       });
-    });
-
-    it("aren't chosen by `run` with `engine: auto` if they can't run its apps, whose commands run once", async () => {
-      await nodeImage(workspace);
-      const images = { set: 'native-arm64', registry: `${registry.host}/${unique}/auto` };
-      for (const reference of listImageReferences(imageSets['native-arm64'])) {
-        const [name, tag] = reference.split(':');
-        await registry.put(`${unique}/auto/${name}`, tag!, reference);
-      }
-      const app = { id: '/web', cmd: 'exec node -e "setInterval(Date, 1000)"', healthChecks: createHealthChecks() };
-      await writeFile(join(workspace.folder, 'web.json'), JSON.stringify({ ...app, cpus: 0.1, mem: 64 }));
-      const apps = ['web.json', { command: 'echo ran >>runs; sed s/web/other/ web.json' }];
-      const config = { runtime: 'docker', engine: 'auto', nodes: 1, images, apps };
-      await writeFile(join(workspace.folder, 'devcluster.yml'), JSON.stringify(config));
-      await workspace.run('images', 'pull', '--json').json();
-      const { code, stderr } = await workspace.with({ env: { DEVCLUSTER_ENGINE: 'auto' } }).spawn('run', '--', 'true');
-      expect(stderr).toContain("the embedded servers, since the upstream programs can't run /web");
-      expect(code, stderr).toBe(0);
-      expect(await readFile(join(workspace.folder, 'runs'), 'utf8')).toBe('ran\n');
     });
 
     it.skipIf(noTerminal())('are pulled again after an interruption', async () => {

@@ -104,7 +104,7 @@ async function chooseSettings(context: Context<'init'>): Promise<InitSettings> {
       message: 'Which programs?',
       default: chosenSettings.engine,
       choices: [
-        { value: 'auto', name: 'auto: upstream if its images are pulled, else embedded' },
+        { value: 'auto', name: 'auto: embedded, unless the cluster exists with the upstream programs' },
         { value: 'embedded', name: "embedded: devcluster's own implementations" },
         { value: 'mesos', name: 'mesos: the upstream programs' },
       ],

@@ -2,7 +2,7 @@
 
 import { fallBackTo } from '#support/ignored-errors';
 import { listUpstreamComponents } from '../../components/image-sets.ts';
-import { isPublished } from '../../config/defaults.ts';
+import { isPublished, resolveEngine } from '../../config/defaults.ts';
 import type { ClusterConfig } from '../../config/types.ts';
 import type { Route } from '../../runtime/docker/route.ts';
 import type { Inspector } from '../../runtime/types.ts';
@@ -64,7 +64,7 @@ export function predictMissingProtections(
   config: ClusterConfig,
   docker: DockerOutlook | undefined,
 ): MissingProtection[] {
-  const upstreamComponents = listUpstreamComponents(config, config.engine === 'auto' ? 'embedded' : config.engine);
+  const upstreamComponents = listUpstreamComponents(config, resolveEngine(config));
   const gate = upstreamComponents.length > 0 ? predictMissingGate(config, docker) : undefined;
   // A tunnel checks the users itself, without Perl.
   const userCheck = docker?.route === 'forwarder' && !docker.hasPerl ? describeWeakUserCheck('perl') : undefined;

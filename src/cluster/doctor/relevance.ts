@@ -1,6 +1,7 @@
 // Selects the checks that concern the user's cluster, so that `doctor` doesn't describe every kind of cluster.
 
 import { listUpstreamComponents } from '../../components/image-sets.ts';
+import { resolveEngine } from '../../config/defaults.ts';
 import type { ClusterConfig } from '../../config/types.ts';
 import { servicesOf } from '../../topology/services.ts';
 import type { ClusterPlan } from '../../topology/types.ts';
@@ -32,5 +33,5 @@ export function selectRelevantChecks(checks: readonly DoctorCheck[], setup: Clus
 function usesUpstreamPrograms({ plan, config }: ClusterSetup): boolean {
   if (plan?.nodes.flatMap(servicesOf).some(({ engine }) => engine === 'mesos')) return true;
   if (!config) return false;
-  return listUpstreamComponents(config, config.engine === 'auto' ? 'embedded' : config.engine).length > 0;
+  return listUpstreamComponents(config, resolveEngine(config)).length > 0;
 }

@@ -1,19 +1,13 @@
 import type { Component } from '#protocols/devcluster/components';
-import { DevclusterError, valueOr } from '#support/errors';
+import { DevclusterError } from '#support/errors';
 import { formatEngineOption, formatRuntimeOption } from '#support/wording';
-import {
-  chooseComponentEngine,
-  chooseSuitableImageSet,
-  clusterdTags,
-  listNeededImages,
-  listUpstreamComponents,
-} from '../../components/image-sets.ts';
+import { chooseComponentEngine, chooseSuitableImageSet, listUpstreamComponents } from '../../components/image-sets.ts';
+import { resolveEngine } from '../../config/defaults.ts';
 import { createIsolationError, isIsolated } from '../../config/isolation.ts';
 import { findForbiddenEngineMixes } from '../../config/rules.ts';
 import type { ClusterConfig, Engine, ImageSetName, RuntimeKind } from '../../config/types.ts';
 import type { DockerDetection } from '../../runtime/docker/engine/detect.ts';
 import { localPrograms } from '../../runtime/process/programs.ts';
-import { listUpstreamDnsGaps } from './dns-settings.ts';
 
 export interface RuntimeChoice {
   runtime: RuntimeKind;
@@ -29,8 +23,8 @@ type ChoiceSettings = Pick<ClusterConfig, 'runtime' | 'engine' | 'components' | 
 
 /**
  * Chooses where a new cluster runs (the runtime) and whose servers it uses (the engine). An explicit setting is either
- * used or rejected. `auto` picks from what this machine already has, and never uses the network. Whether an upstream
- * program is installed is checked later, by the runtime.
+ * used or rejected. `runtime: auto` picks from what this machine already has, and never uses the network. Whether an
+ * upstream program is installed is checked later, by the runtime.
  * @param docker the detected Docker engine; undefined if the configuration doesn't depend on Docker
  * @throws DevclusterError missing
  */
@@ -46,32 +40,6 @@ export function chooseRuntimeAndEngine(config: ChoiceSettings, docker: DockerDet
     docker?.available ? chooseSuitableImageSet(docker.traits) : undefined,
   );
   return choice;
-}
-
-/** Like `chooseRuntimeAndEngine`, but `auto` takes the embedded servers if only they can run the project. */
-export async function chooseForProject(
-  config: ClusterConfig & ChoiceSettings,
-  docker: DockerDetection | undefined,
-  findObstacle?: (imageSet: ImageSetName) => Promise<string | undefined>,
-): Promise<RuntimeChoice> {
-  const choice = chooseRuntimeAndEngine(config, docker);
-  if (config.engine !== 'auto' || choice.engine !== 'mesos' || !docker?.available) return choice;
-  // The settings of single components may rule the embedded servers out.
-  const embedded = valueOr(() => chooseRuntimeAndEngine({ ...config, engine: 'embedded' }, docker), undefined);
-  if (!embedded) return choice;
-  const obstacle = findObstacleInSettings(config) ?? (await findObstacle?.(chooseSuitableImageSet(docker.traits)));
-  if (!obstacle) return choice;
-  const start = embedded.explanation ? `${embedded.explanation} and` : 'Using';
-  return { ...embedded, explanation: `${start} the embedded servers, since ${obstacle}` };
-}
-
-/** Names a setting that only the embedded servers can follow. */
-function findObstacleInSettings({ seed, network, components }: ClusterConfig): string | undefined {
-  if (seed !== undefined) return "the upstream programs can't use a seed";
-  const { engine, leftOut } = components['mesos-dns'];
-  if (engine || leftOut) return undefined;
-  const [gap] = listUpstreamDnsGaps(network);
-  return gap && `the upstream Mesos-DNS ${gap}`;
 }
 
 /**
@@ -93,7 +61,7 @@ export function wouldTunnel({ network }: Pick<ClusterConfig, 'network'>, docker:
 }
 
 function canServersRunAsProcesses(config: ChoiceSettings): boolean {
-  const upstream = listUpstreamComponents(config, config.engine === 'auto' ? 'embedded' : config.engine);
+  const upstream = listUpstreamComponents(config, resolveEngine(config));
   return upstream.every((component) => localPrograms.includes(component) && !config.components[component].image);
 }
 
@@ -119,11 +87,8 @@ function assertEnginesAreCompatible(config: ChoiceSettings, engine: Engine, imag
 
 function chooseInDocker(config: ChoiceSettings, docker: DockerDetection | undefined): RuntimeChoice {
   const usableDocker = docker?.available ? docker : undefined;
-  const hasAllImages = usableDocker !== undefined && hasUpstreamImages(config, usableDocker);
   const lacksCgroups = usableDocker?.traits.cgroups === 'none';
-  // `auto` only chooses the upstream programs (the engine `mesos`) if they can run without a download.
-  const bestEngine = hasAllImages && !lacksCgroups ? 'mesos' : 'embedded';
-  const engine = config.engine === 'auto' ? bestEngine : config.engine;
+  const engine = resolveEngine(config);
   if (
     lacksCgroups &&
     listUpstreamComponents(config, engine, chooseSuitableImageSet(usableDocker.traits)).includes('mesos-agent')
@@ -141,30 +106,13 @@ function chooseInDocker(config: ChoiceSettings, docker: DockerDetection | undefi
   const reason = need ? `for ${need}` : 'or --runtime process';
   if (config.runtime === 'auto')
     autoChoices.push(`Docker${usableDocker ? ` ${usableDocker.version}` : ''} (${reason})`);
-  if (config.engine === 'auto') autoChoices.push(describeEngineInDocker(engine, hasAllImages));
+  if (config.engine === 'auto') autoChoices.push(describeDefaultEngine(config));
   return { runtime: 'docker', engine, explanation: explainChoice(autoChoices) };
-}
-
-/** Mentions the upstream programs only to users who have pulled their images. */
-function describeEngineInDocker(engine: Engine, hasAllImages: boolean): string {
-  if (engine === 'mesos')
-    return (
-      'the upstream programs, which lack `intercept`, full diagnoses, and secrets outside Docker apps ' +
-      '(`engine: embedded` in devcluster.yml, or --engine embedded, keeps the embedded servers)'
-    );
-  if (hasAllImages) return "the embedded servers (the Docker engine can't use cgroups, which upstream agents need)";
-  return 'the embedded servers';
-}
-
-/** Whether the Docker engine has all images that the engine `mesos` would need. */
-function hasUpstreamImages(config: ChoiceSettings, { traits, images }: DockerDetection & { available: true }): boolean {
-  const listImages = (tag: string) => listNeededImages(config, 'mesos', chooseSuitableImageSet(traits), tag);
-  return clusterdTags.some((tag) => listImages(tag).every(({ reference }) => images?.has(reference)));
 }
 
 function chooseAsProcess(config: ChoiceSettings, docker: DockerDetection | undefined): RuntimeChoice {
   if (isIsolated(config)) throw createProcessRuntimeError(config, docker);
-  const engine = config.engine === 'auto' ? 'embedded' : config.engine;
+  const engine = resolveEngine(config);
   const upstreamComponents = listUpstreamComponents(config, engine);
   for (const component of upstreamComponents)
     if (!localPrograms.includes(component))
@@ -176,11 +124,13 @@ function chooseAsProcess(config: ChoiceSettings, docker: DockerDetection | undef
   if (componentWithImage) throw needsDockerError(`the image of ${componentWithImage}`, docker);
   const autoChoices: string[] = [];
   if (config.runtime === 'auto') autoChoices.push(`local processes (${whyNotDocker(config, docker)})`);
-  if (config.engine === 'auto') {
-    const exceptions = upstreamComponents.length > 0 ? ` for all but ${upstreamComponents.join(', ')}` : '';
-    autoChoices.push(`the embedded servers${exceptions}`);
-  }
+  if (config.engine === 'auto') autoChoices.push(describeDefaultEngine(config));
   return { runtime: 'process', engine, explanation: explainChoice(autoChoices) };
+}
+
+function describeDefaultEngine(config: ChoiceSettings): string {
+  const exceptions = listUpstreamComponents(config, 'embedded');
+  return `the embedded servers${exceptions.length > 0 ? ` for all but ${exceptions.join(', ')}` : ''}`;
 }
 
 function createProcessRuntimeError({ runtime }: ChoiceSettings, docker: DockerDetection | undefined): DevclusterError {

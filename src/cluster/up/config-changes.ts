@@ -5,6 +5,7 @@ import { type Component, components } from '#protocols/devcluster/components';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
 import { chooseComponentEngine } from '../../components/image-sets.ts';
+import { resolveEngine } from '../../config/defaults.ts';
 import { listEnabledComponents } from '../../config/enabled-components.ts';
 import type { ClusterConfig } from '../../config/types.ts';
 import type { ClusterPlan } from '../../topology/types.ts';
@@ -130,7 +131,7 @@ function controlNodesDifferError({ name, config: before }: ClusterRecord, config
 }
 
 function assertSameEngines(record: ClusterRecord, config: ClusterConfig): void {
-  const requested = config.engine === 'auto' ? record.engine : config.engine;
+  const requested = resolveEngine(config, record.engine);
   for (const component of components) {
     const imageSet = record.allocation?.imageSet;
     const existingEngine = chooseComponentEngine(record.config, record.engine, component, imageSet);

@@ -4,7 +4,7 @@ import { runsUpstream } from '../../topology/services.ts';
 import type { ClusterPlan } from '../../topology/types.ts';
 
 /** Says, within a sentence, what the upstream Mesos-DNS fails to do for each such setting that is set. */
-export function listUpstreamDnsGaps({ blocked = [], aliases = {} }: ClusterConfig['network']): string[] {
+function listUpstreamDnsGaps({ blocked = [], aliases = {} }: ClusterConfig['network']): string[] {
   return [
     ...(blocked.length > 0 ? ["can't block the names in network.blocked"] : []),
     ...(Object.keys(aliases).length > 0 ? ["doesn't know network.aliases"] : []),

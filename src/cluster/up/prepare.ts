@@ -1,12 +1,9 @@
 // The first step of `up`: it checks the configuration against the stored record, and creates the record of a new cluster.
 
-import { dirname } from 'node:path';
-import { chooseSuitableImageSet, findClusterdReference } from '../../components/image-sets.ts';
 import { newMarathonPrincipal } from '../../components/marathon.ts';
 import { isIsolated } from '../../config/isolation.ts';
 import type { LoadedConfig } from '../../config/load.ts';
-import type { ClusterConfig, ImageSetName } from '../../config/types.ts';
-import type { DockerDetection } from '../../runtime/docker/engine/detect.ts';
+import type { ClusterConfig } from '../../config/types.ts';
 import { type ClusterContext, connectToCluster } from '../context.ts';
 import { assertInCurrentDaemon } from '../daemon/mismatch.ts';
 import { assertNoOtherJob } from '../daemon/other-job.ts';
@@ -16,7 +13,7 @@ import { assertSameOwner } from '../state/owner.ts';
 import { type ClusterRecord, isPlanned, newRecord, type RegisteredAgents } from '../state/record.ts';
 import { findRegisteredAgents } from './agent-flags.ts';
 import { chooseGate } from './choose-gate.ts';
-import { chooseForProject } from './choose-runtime.ts';
+import { chooseRuntimeAndEngine } from './choose-runtime.ts';
 import {
   assertAgentsCanRecover,
   assertClusterCanChange,
@@ -51,7 +48,7 @@ export async function prepareRun(context: ClusterContext, options: UpOptions): P
   if (storedRecord) await assertMayUseDaemon(context, { ...storedRecord, config }, loaded, storedRecord);
   const dockerNeed = !storedRecord && config.runtime === 'auto' ? await options.findDockerNeed?.() : undefined;
 
-  const base = previous ?? (await createInitialRecord(context, config, keptRecord, options, dockerNeed));
+  const base = previous ?? (await createInitialRecord(context, config, keptRecord, loaded, dockerNeed));
   const closedConfig = storedRecord ? config : await keepIsolationWithoutRecord(context, base);
   const record: ClusterRecord = {
     ...base,
@@ -111,14 +108,12 @@ async function createInitialRecord(
   context: ClusterContext,
   config: ClusterConfig,
   kept: ClusterRecord | undefined,
-  { findUpstreamObstacle, loaded }: UpOptions,
+  loaded: LoadedConfig,
   dockerNeed: string | undefined,
 ): Promise<ClusterRecord> {
   const desired = await followKeptData(context, config, kept);
   const docker = await context.detectDocker(desired);
-  const findObstacle = async (imageSet: ImageSetName) =>
-    (await findUnpulledPin(context, { ...loaded, config }, docker)) ?? findUpstreamObstacle?.(imageSet);
-  const { runtime, engine, explanation } = await chooseForProject({ ...desired, dockerNeed }, docker, findObstacle);
+  const { runtime, engine, explanation } = chooseRuntimeAndEngine({ ...desired, dockerNeed }, docker);
   if (explanation) context.progress.note(explanation);
 
   const record = newRecord({ name: config.name, runtime, engine, config });
@@ -159,18 +154,4 @@ function needsNewAddresses(kept: ClusterRecord, { network }: ClusterConfig): boo
   // In a worktree's cluster, the apps' fixed ports decide which services move.
   const movesServices = kept.worktreeOf !== undefined && String(fixedPorts) !== String(network.fixedPorts);
   return kept.needsNewAddresses || movesServices || addresses !== network.addresses || publish !== network.publish;
-}
-
-/** `auto` never downloads, so it isn't enough that clusterd's image is pulled with another tag than the pinned one. */
-async function findUnpulledPin(
-  context: ClusterContext,
-  { config, file }: LoadedConfig,
-  docker: DockerDetection | undefined,
-) {
-  if (!docker?.available) return undefined;
-  const imageSet = chooseSuitableImageSet(docker.traits);
-  const request = { config, imageSet, configFolder: file && dirname(file), signal: context.signal };
-  const tag = await (await context.runtime('docker')).chooseClusterdTag?.(request);
-  const reference = tag && findClusterdReference(config, imageSet, tag);
-  return reference && !docker.images?.has(reference) ? `the pinned ${reference} isn't pulled` : undefined;
 }

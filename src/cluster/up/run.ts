@@ -1,5 +1,4 @@
 import type { LoadedConfig } from '../../config/load.ts';
-import type { ImageSetName } from '../../config/types.ts';
 import type { PullPolicy } from '../../runtime/types.ts';
 import type { ClusterContext } from '../context.ts';
 import type { DaemonMismatch } from '../daemon/mismatch.ts';
@@ -21,8 +20,6 @@ export interface UpOptions {
   endsWithJob?: boolean;
   /** Is called when a new cluster's record and folder exist, before anything is started. */
   onRecordCreated?: () => void;
-  /** Says why upstream agents couldn't run the project. It is only called if `auto` would choose them. */
-  findUpstreamObstacle?: ((imageSet: ImageSetName) => Promise<string | undefined>) | undefined;
   /** Names what in the project can't start as local processes. It is only called if `auto` chooses a new cluster's runtime. */
   findDockerNeed?: (() => Promise<string | undefined>) | undefined;
 }

@@ -66,14 +66,8 @@ export function readLaunchNeeds({ role, container, volumes }: RawDefinition): La
 export const hasReservation = (workload: Workload): boolean =>
   listInstances(workload).some(({ volumes }) => volumes.length > 0);
 
-/**
- * Lists the needs of the apps and pods that are to have instances.
- * @param enforcesByDefault whether a top-level group gives its role to its apps, unless its definition says otherwise
- */
-export function listLaunchNeeds(
-  definitions: readonly Definitions[],
-  enforcesByDefault = false,
-): (LaunchNeeds & { id: string })[] {
+/** Lists the needs of the apps and pods that are to have instances. */
+export function listLaunchNeeds(definitions: readonly Definitions[]): (LaunchNeeds & { id: string })[] {
   const enforcement = new Map(
     definitions.flatMap(({ groups }) => groups.flatMap((group) => listEnforcement(group, '/'))),
   );
@@ -81,7 +75,7 @@ export function listLaunchNeeds(
     if ((definition.instances ?? definition.scaling?.instances) === 0) return [];
     const needs = readLaunchNeeds(definition);
     const group = topLevelOf(id);
-    const groupRole = group !== id && (enforcement.get(group) ?? enforcesByDefault) ? group.slice(1) : undefined;
+    const groupRole = group !== id && enforcement.get(group) ? group.slice(1) : undefined;
     return { id, ...needs, role: needs.role ?? groupRole };
   });
 }

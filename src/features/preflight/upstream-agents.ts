@@ -6,14 +6,10 @@
 import { readMesosFlag } from '#protocols/mesos/read-flag';
 import { DevclusterError } from '#support/errors';
 import { formatEngineOption } from '#support/wording';
-import type { ClusterConfig } from '../../config/types.ts';
 import { servicesOf } from '../../topology/services.ts';
 import type { ClusterPlan } from '../../topology/types.ts';
 import { allApps, type Definitions, isPod } from '../definitions/definition.ts';
-import type { RenderedDefinitions } from '../definitions/render.ts';
 import { imagesOf, listObjects, type RawDefinition } from '../definitions/shape.ts';
-import { checkNodeJsCommands, selectLastCommand } from './internal/node-js.ts';
-import { parseDefinitions } from './workloads.ts';
 
 /**
  * Rejects apps and pods that the cluster's upstream agents can't run. The first agent's flags stand for all agents.
@@ -32,27 +28,6 @@ export function assertAgentsSupport(plan: ClusterPlan, definitions: readonly Def
   throw new DevclusterError('usage', 'UNSUPPORTED_BY_AGENTS', message, {
     hint: `Use apps with "type": "DOCKER", or a cluster with ${formatEngineOption('embedded')}, which runs these as they are.`,
   });
-}
-
-/** Says why upstream agents with this configuration would fail a project, before they exist. */
-export function findAgentObstacle(
-  { components }: ClusterConfig,
-  definitions: readonly RenderedDefinitions[],
-): string | undefined {
-  // If the user has chosen the agents' engine, `auto` has no influence on them.
-  if (components['mesos-agent'].engine) return undefined;
-  const withSecrets = definitions.find(({ secrets }) => secrets.size > 0);
-  if (withSecrets) return `${withSecrets.source} uses secrets, which the upstream programs only give to Docker tasks`;
-  const { flags, env, image } = components['mesos-agent'];
-  const findFlag = (name: string) => Object.entries(flags).find(([key]) => key.replaceAll('-', '_').endsWith(name));
-  const flagOf = (name: string) => findFlag(name)?.[1] ?? env[`MESOS_${name.toUpperCase()}`];
-  const problems = parseDefinitions(definitions).workloads.flatMap((workload) => {
-    // The user's own image of the agent may have Node.js.
-    const [command] = image || workload.spec.instances === 0 ? [] : checkNodeJsCommands(workload, selectLastCommand);
-    const problem = findProblem(flagOf, workload.rawDefinition) ?? command?.problem;
-    return problem ? `the upstream programs can't run ${workload.id}: ${problem}` : [];
-  });
-  return problems[0];
 }
 
 function findProblem(flagOf: (name: string) => string | undefined, definition: RawDefinition): string | undefined {

@@ -3,12 +3,10 @@
 import { isExtraName } from '#protocols/devcluster/extra-names';
 import { listLabelledPorts, listVipLabels } from '#protocols/marathon/vips';
 import type { ClusterConfig } from '../../config/types.ts';
-import type { Definitions } from '../definitions/definition.ts';
 import { listAddresses } from './addresses.ts';
 import { createFinding, setting } from './findings.ts';
 import { adviseDownAndUp, servicesOf } from './internal/routing.ts';
 import type { Finding, ParsedDefinition } from './types.ts';
-import { parseDefinitions } from './workloads.ts';
 
 /** Reports the names that a workload offers to others, and those that it calls. */
 export function checkUpstreamDns(
@@ -51,17 +49,4 @@ function listExtraNames(
     .filter((name) => extraNames.hasBalancer && !all.some(({ id }) => id === `/${name}`))
     .flatMap((name) => [`${name}.marathon.${network.domain}`, `${name}.marathon.slave.${network.domain}`]);
   return listAddresses(workload).filter(({ host }) => isExtraName(host, extraNames) || balancerHosts.includes(host));
-}
-
-/** Says why the upstream Mesos-DNS of a new cluster would fail a project. */
-export function findDnsObstacle(config: ClusterConfig, definitions: readonly Definitions[]): string | undefined {
-  const { engine, leftOut } = config.components['mesos-dns'];
-  if (engine || leftOut) return undefined;
-  const { workloads } = parseDefinitions(definitions);
-  for (const workload of workloads) {
-    const [name] = listExtraNames(workload, workloads, config);
-    // The name itself may come from a variable whose value is masked.
-    if (name) return `the upstream Mesos-DNS lacks the name in ${name.field} of ${workload.id}`;
-  }
-  return undefined;
 }

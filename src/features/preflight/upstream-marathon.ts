@@ -2,14 +2,8 @@
 
 import { DevclusterError } from '#support/errors';
 import { fallBackTo } from '#support/ignored-errors';
-import { tagOf } from '#support/text/image-name';
 import { fetchWorkloads } from '../../clients/workloads.ts';
-import { mergeSettings } from '../../components/context.ts';
-import { planMarathonRoles } from '../../components/dcos-roles.ts';
-import { chooseComponentEngine, chooseImage } from '../../components/image-sets.ts';
-import type { ClusterConfig, ImageSetName } from '../../config/types.ts';
 import type { Definitions } from '../definitions/definition.ts';
-import { samplesGroup } from '../definitions/samples.ts';
 import { findMarathonLimit, hasReservation, listLaunchNeeds, readMarathonSetup } from '../diagnosis/marathon-limits.ts';
 import type { Destination } from '../targets/destination.ts';
 
@@ -47,29 +41,4 @@ export async function assertMarathonCanLaunch(
       hint: `${remedy.charAt(0).toUpperCase()}${remedy.slice(1)}.`,
     },
   );
-}
-
-/** Says why the upstream Marathon of a new cluster would fail a project. Only the image's tag tells Mesos' version. */
-export async function findMarathonObstacle(
-  config: ClusterConfig,
-  imageSet: ImageSetName,
-  definitions: readonly Definitions[],
-): Promise<string | undefined> {
-  if (chooseComponentEngine(config, 'mesos', 'marathon', imageSet) !== 'mesos') return undefined;
-  const { marathon } = config.components;
-  const flags = mergeSettings(planMarathonRoles(config), marathon, 'MARATHON_');
-  const readOption = (name: string) => flags.get(name) ?? marathon.env[`MARATHON_${name.toUpperCase()}`];
-  const setup = {
-    role: String(readOption('mesos_role') ?? '*'),
-    hasPrincipal: true,
-    fetchMesosVersion: async () => tagOf(chooseImage(config, 'mesos-master', imageSet).reference),
-  };
-  // In a new cluster, all groups are new.
-  const enforcesByDefault = String(readOption('new_group_enforce_role')).toLowerCase() === 'top';
-  const samples = { source: 'the samples', apps: config.samples ? [{ id: `${samplesGroup}/hello` }] : [], groups: [] };
-  for (const { id, ...needs } of listLaunchNeeds([...definitions, samples], enforcesByDefault)) {
-    const limit = await findMarathonLimit(setup, needs);
-    if (limit) return `the upstream programs can't run ${id}: ${limit.problem}`;
-  }
-  return undefined;
 }

@@ -6,15 +6,9 @@ import { noProgress } from '#support/logging/progress';
 import { isObject } from '#support/values/is-object';
 import type { Json } from '#support/values/map-strings';
 import { fetchWorkloads } from '../../clients/workloads.ts';
-import type { AppsCommand, ClusterConfig, ImageSetName } from '../../config/types.ts';
+import type { AppsCommand, ClusterConfig } from '../../config/types.ts';
 import { useBuiltImages } from '../builds/images.ts';
-import {
-  checkEntries,
-  findEntryNeedingDocker,
-  listEntryIds,
-  previewEntries,
-  readCatalogItem,
-} from '../catalog/configured-entries.ts';
+import { checkEntries, findEntryNeedingDocker, listEntryIds, readCatalogItem } from '../catalog/configured-entries.ts';
 import type { OperationContext } from '../context.ts';
 import { checkShape } from '../definitions/check-shape.ts';
 import { allApps, type Definitions, listFolderApps, mapApps, omitApps } from '../definitions/definition.ts';
@@ -48,9 +42,6 @@ import type { GitReader } from '../outdated/types.ts';
 import { identifySources, unfinishedInputs } from '../planner/inputs.ts';
 import { type LabelOwner, openMarks } from '../planner/marks.ts';
 import type { AppPlan } from '../planner/types.ts';
-import { findAgentObstacle } from '../preflight/upstream-agents.ts';
-import { findDnsObstacle } from '../preflight/upstream-dns.ts';
-import { findMarathonObstacle } from '../preflight/upstream-marathon.ts';
 import type { Deployed, DeployOptions } from '../rollout/run-deployment.ts';
 import type { Destination } from '../targets/destination.ts';
 import { chooseLabelOwners } from './up-policy.ts';
@@ -69,8 +60,6 @@ export interface Project extends Pick<LoadedDefinitions, 'images' | 'unreadFolde
     cluster: ClusterValues,
     chooseLabelled?: (files: RenderedDefinitions[]) => Promise<Iterable<string>>,
   ): Promise<RenderedDefinitions[]>;
-  /** Says why the upstream programs of an image set couldn't run the entries and the apps. */
-  findUpstreamObstacle(imageSet: ImageSetName): Promise<string | undefined>;
   /** Names the first app or entry that can't start as a local process, such as `the image of /web`. */
   findDockerNeed(): Promise<string | undefined>;
 }
@@ -138,16 +127,6 @@ export async function loadProject(
     // The position of an object only matters to the jobs of `prepare`.
     return local.prepare?.length ? insertObjects(context.cwd, apps, files, render) : [...files, ...render(objects)];
   };
-  const findUpstreamObstacle = async (imageSetName: ImageSetName) => {
-    // The apps outside a selection count too, since a later `up` starts them on the same engine.
-    const files = outlines ?? (await definitionsFor(cluster));
-    const definitions = [...(await previewEntries(context, config.catalog)), ...files];
-    return (
-      findAgentObstacle(config, definitions) ??
-      findDnsObstacle(config, definitions) ??
-      findMarathonObstacle(config, imageSetName, definitions)
-    );
-  };
   const settings = { ...local, catalog: config.catalog, parallel: config.parallel };
   return {
     settings,
@@ -157,7 +136,6 @@ export async function loadProject(
     unreadFolders,
     outlines,
     definitionsFor,
-    findUpstreamObstacle,
     findDockerNeed: async () =>
       describeFirstImage(await definitionsFor(cluster)) ?? findEntryNeedingDocker(context, config.catalog),
     readGit: imageSet.git,

@@ -15,6 +15,7 @@ import { chooseRuntimeAndEngine, wouldTunnel } from '../../cluster/up/choose-run
 import { findRemoteEngineError } from '../../cluster/up/remote-engine.ts';
 import { describeUndo, undoUp } from '../../cluster/up/undo.ts';
 import { type UpOptions, type UpResult, up } from '../../cluster/up.ts';
+import { resolveEngine } from '../../config/defaults.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import type { ClusterConfig } from '../../config/types.ts';
 import { componentsIn } from '../../topology/services.ts';
@@ -62,8 +63,7 @@ export async function bringUp(
   const project = loaded.isRecorded
     ? undefined
     : await loadConfiguredProject(context, clusterContext, loaded, { labelledFile, selection });
-  const { findUpstreamObstacle, findDockerNeed } = project ?? {};
-  const started = await up(clusterContext, { ...options, findUpstreamObstacle, findDockerNeed });
+  const started = await up(clusterContext, { ...options, findDockerNeed: project?.findDockerNeed });
   const isRetry = firstAttempt.outcome !== undefined;
   firstAttempt.outcome ??= started.outcome;
   const cluster = { ...started, outcome: firstAttempt.outcome };
@@ -98,9 +98,12 @@ async function loadConfiguredProject(
     loadProject(context, config, { apps: config.apps, configFile: file, containers, ...options });
   if (config.apps.length === 0) return load(false);
   const docker = await clusterContext.detectDocker(config);
-  // The question is where the apps would run if they had images.
-  if (chooseRuntimeAndEngine({ ...config, dockerNeed: 'images' }, docker).runtime === 'process') return load(false);
   const stored = await clusterContext.records.read(config.name);
+  // The settings of single components may only fit the engine that an existing cluster has.
+  const engine = docker?.available ? resolveEngine(config, stored?.engine) : config.engine;
+  // The question is where the apps would run if they had images.
+  const { runtime } = chooseRuntimeAndEngine({ ...config, engine, dockerNeed: 'images' }, docker);
+  if (runtime === 'process') return load(false);
   if (stored?.runtime === 'process' && wouldTunnel(config, docker)) return load(false);
   // No image is built in a daemon that `up` is going to refuse.
   const refusal = await findRemoteEngineError(clusterContext, loaded, stored);

@@ -2,7 +2,6 @@ import { randomBytes } from 'node:crypto';
 import { adaptCommands } from '#support/command-lines';
 import { messageOf } from '#support/errors';
 import { fallBackTo } from '#support/ignored-errors';
-import { noProgress } from '#support/logging/progress';
 import { homeFolder } from '#support/processes/user';
 import type { Variables } from '#support/processes/variables';
 import { buildTestEnvironment } from '../../cluster/access/environment.ts';
@@ -14,7 +13,6 @@ import { openOwnerSocket } from '../../cluster/state/owner-socket.ts';
 import { endpointsByLeaders } from '../../cluster/status.ts';
 import { type UpResult, up } from '../../cluster/up.ts';
 import type { LoadedConfig } from '../../config/load.ts';
-import type { ImageSetName } from '../../config/types.ts';
 import { findTemporaryStateHome } from '../../runtime/paths.ts';
 import type { OperationContext } from '../context.ts';
 import type { Definitions } from '../definitions/definition.ts';
@@ -37,7 +35,7 @@ export interface TemporaryCluster extends UpResult {
 
 /**
  * Creates a cluster for tests or `run`, with its secrets. It is removed when its owner ends, even by a crash.
- * @param apps those that will be deployed first; the runtime and the engine are chosen for them, unless they are named
+ * @param apps those that will be deployed first; the runtime is chosen for them, unless it is named
  * @param owner by default, this process
  * @throws DevclusterError after removing what was created
  */
@@ -74,7 +72,6 @@ export async function startTemporaryCluster(
   const keepsFailed = () => shouldKeepFailedCluster(context.env) && !context.signal.aborted;
   let result: UpResult | undefined;
   try {
-    const findUpstreamObstacle = (imageSet: ImageSetName) => findObstacleIn(context, loaded, apps, imageSet);
     const options = {
       loaded,
       // `up` reads this after a failure, when it is known whether that was an interrupt.
@@ -84,7 +81,6 @@ export async function startTemporaryCluster(
       wait: true,
       owner: owner ?? currentOwner(),
       endsWithJob: !shouldKeepFailedCluster(context.env),
-      findUpstreamObstacle,
       findDockerNeed: async () => dockerNeed,
       onRecordCreated,
     };
@@ -119,21 +115,6 @@ async function resolveRuntime(
   const runtime = existing ? (raw.runtime ?? existing.config.runtime) : chooseTemporaryRuntime(requested, dockerNeed);
   const loaded = { ...requested, raw: { ...raw, runtime }, config: { ...config, runtime } };
   return { loaded, dockerNeed, commandOutputs };
-}
-
-/** Reads the apps without building them or running commands. Their warnings and errors are left to their deployment. */
-async function findObstacleIn(
-  context: OperationContext,
-  { config, file }: LoadedConfig,
-  all: readonly (string | object)[],
-  imageSet: ImageSetName,
-) {
-  const apps = all.filter((app) => typeof app === 'string' || 'id' in app);
-  if (apps.length + config.catalog.length === 0) return undefined;
-  const { loadProject } = await import('../project/project.ts');
-  const options = { apps, configFile: file, containers: true, lenient: true, build: 'never' } as const;
-  const project = loadProject({ ...context, progress: noProgress }, config, options);
-  return project.then(({ findUpstreamObstacle }) => findUpstreamObstacle(imageSet)).catch(fallBackTo(undefined));
 }
 
 /** Handles a failed removal that follows another failure, which it must not hide. */

@@ -105,16 +105,9 @@ export const setupTopics = {
         description:
           'Pulls the images of the upstream programs. It pins their digests in devcluster.lock beside the ' +
           'configuration, so that everybody gets the same images.',
-        warning:
-          'Once the images are pulled, a plain `up` prefers the upstream programs for new clusters in Docker, in ' +
-          'all of your projects. Where Docker publishes their ports, as on macOS, other users can become root through them.',
         examples: { 'Pull the images': 'devcluster images pull' },
         notes: [
-          'The upstream programs also lack `network.blocked`, `intercept` and full diagnoses, ' +
-            'and only commands and the console ' +
-            "move a removed app's data to the trash. To keep the embedded servers, set `engine: embedded` in " +
-            'devcluster.yml. `up` also keeps them if your project needs them. Existing clusters keep their engine, ' +
-            'and `run` and the library still default to the embedded servers.',
+          'A new cluster only runs the upstream programs with `engine: mesos` in devcluster.yml, or with --engine mesos.',
         ],
         options: ['--set', '--registry', '--platform', '--update'],
       },

@@ -8,15 +8,11 @@ import { type EngineTraits, readCgroupVersion } from '../../../components/image-
 import { describeEndpoint, type EngineEndpoint } from './endpoint.ts';
 import { busyEngineMs, type DockerEngine, openEngine } from './engine.ts';
 import { DockerUnavailableError, engineError } from './errors.ts';
-import { findPulledImages } from './pulled-images.ts';
 
 /** The state of this user's Docker engine. */
 export type DockerDetection =
-  /**
-   * @property images those images of `listImages` that the engine has
-   * @property needsTunnel whether this process can't reach the loopback ports of the engine's machine
-   */
-  | { available: true; version: string; traits: EngineTraits; images?: ReadonlySet<string>; needsTunnel?: boolean }
+  /** @property needsTunnel whether this process can't reach the loopback ports of the engine's machine */
+  | { available: true; version: string; traits: EngineTraits; needsTunnel?: boolean }
   /** @property error thrown if Docker was requested by name */
   | { available: false; reason: string; error: unknown };
 
@@ -27,8 +23,6 @@ export interface DetectDockerOptions {
   /** Ends the wait for a slow engine. */
   signal?: AbortSignal;
   timeoutMs?: number;
-  /** Names the images to look for. */
-  listImages?: ((traits: EngineTraits) => string[]) | undefined;
 }
 
 /** An idle engine responds well within this time. */
@@ -78,7 +72,7 @@ async function waitForDetection(engine: DockerEngine, options: DetectDockerOptio
   const limit = `${timeoutMs / 1000} s`;
   const notice = setTimeout(() => progress.note(`Docker is slow to answer; waiting up to ${limit}`), idleResponseMs);
   try {
-    const state = untilAborted(fetchEngineState(engine, options), signal);
+    const state = untilAborted(fetchEngineState(engine), signal);
     return await withDeadline(state, performance.now() + timeoutMs, () => {
       if (runtime === 'auto') progress.warn('Docker is there but does not answer, so this command does without it');
       const message = `The Docker engine at ${describeEndpoint(engine.endpoint)} does not answer within ${limit}`;
@@ -89,14 +83,13 @@ async function waitForDetection(engine: DockerEngine, options: DetectDockerOptio
   }
 }
 
-async function fetchEngineState(engine: DockerEngine, { listImages }: DetectDockerOptions): Promise<DockerDetection> {
+async function fetchEngineState(engine: DockerEngine): Promise<DockerDetection> {
   const engineInfo = await engine.version();
   const traits = { arch: engineInfo.arch, cgroups: readCgroupVersion(await engine.info()) };
   return {
     available: true,
     version: engineInfo.version,
     traits,
-    ...(listImages && { images: await findPulledImages(engine, listImages(traits)) }),
     ...((await engine.machine()).isLoopbackUnreachable && { needsTunnel: true }),
   };
 }

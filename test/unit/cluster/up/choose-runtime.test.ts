@@ -13,18 +13,11 @@ const noDocker = {
   reason: 'No Docker engine answers at unix:///var/run/docker.sock',
   error: new DevclusterError('missing', 'NO_DOCKER', 'No Docker engine answers at unix:///var/run/docker.sock'),
 } as DockerDetection;
-const docker = (...images: string[]): DockerDetection => ({
+const docker = (): DockerDetection => ({
   available: true,
   version: '27.1.0',
   traits: { arch: 'amd64', cgroups: 'v2' },
-  images: new Set(images),
 });
-const everyImage = docker(
-  'zookeeper:3.9',
-  'avhost/mesos-mini:latest',
-  'mesosphere/marathon:v1.11.24',
-  'avhost/mesos-dns:latest',
-);
 
 const configOf = (raw: RawConfig) => applyDefaults(raw, 'test');
 const chosen = (raw: RawConfig, docker = noDocker) => chooseRuntimeAndEngine(configOf(raw), docker);
@@ -59,15 +52,15 @@ describe('the choice of runtime and engine', () => {
 
   it('is local processes for credentials, unless something else needs Docker', () => {
     const network = { credentials: true };
-    expect(chosen({ network }, everyImage)).toMatchObject({
+    expect(chosen({ network }, docker())).toMatchObject({
       runtime: 'process',
       explanation: expect.stringContaining("local processes (credentials don't work in Docker)"),
     });
-    expect(chosen({ network, engine: 'mesos' }, everyImage).runtime).toBe('docker');
+    expect(chosen({ network, engine: 'mesos' }, docker()).runtime).toBe('docker');
   });
 
   it('reports the choice with its reason, without advertising the upstream programs', () => {
-    expect(chosen({}, docker('zookeeper:3.9')).explanation).toBe(
+    expect(chosen({}, docker()).explanation).toBe(
       'Using Docker 27.1.0 (or --runtime process) and the embedded servers',
     );
     expect(chosen({}).explanation).toBe(
@@ -75,19 +68,9 @@ describe('the choice of runtime and engine', () => {
     );
   });
 
-  it('uses the upstream programs when the engine has every image they need', () => {
-    expect(chosen({}, everyImage)).toMatchObject({ runtime: 'docker', engine: 'mesos' });
-    expect(chosen({ engine: 'embedded' }, everyImage)).toMatchObject({ runtime: 'docker', engine: 'embedded' });
-    const other: RawConfig = { components: { marathon: { image: 'own/marathon:1' } } };
-    expect(chosen(other, everyImage).engine).toBe('embedded');
-  });
-
   it("uses no upstream agents if the engine can't use cgroups", () => {
     const without = (engine: DockerDetection) =>
       ({ ...engine, traits: { arch: 'amd64', cgroups: 'none' } }) as DockerDetection;
-    const picked = chosen({}, without(everyImage));
-    expect(picked.engine).toBe('embedded');
-    expect(picked.explanation).toContain("can't use cgroups");
     expect(refusal({ runtime: 'docker', engine: 'mesos' }, without(docker()))).toMatchObject({
       kind: 'missing',
       code: 'ENGINE_WITHOUT_CGROUPS',

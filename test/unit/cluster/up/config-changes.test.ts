@@ -4,7 +4,6 @@ import type { ClusterContext } from '../../../../src/cluster/context.ts';
 import { type ClusterRecord, newRecord } from '../../../../src/cluster/state/record.ts';
 import { assertClusterCanChange, assertKeptDataIsUsable } from '../../../../src/cluster/up/config-changes.ts';
 import { prepareRun } from '../../../../src/cluster/up/prepare.ts';
-import { clusterdTags } from '../../../../src/components/image-sets.ts';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
 import type { LoadedConfig } from '../../../../src/config/load.ts';
 import type { RawConfig } from '../../../../src/config/types.ts';
@@ -79,32 +78,13 @@ describe('a new cluster', () => {
     expect(record.needsNewAddresses).toBe(expected);
   });
 
-  const pulled = [
-    'zookeeper:3.9',
-    'avhost/mesos-mini:latest',
-    'mesosphere/marathon:v1.11.24',
-    'avhost/mesos-dns:latest',
-  ];
-  const docker = {
-    available: true,
-    version: '27.1.0',
-    traits: { arch: 'amd64', cgroups: 'v2' },
-    images: new Set(pulled),
-  };
-  const unpulled = `the pinned avhost/mesos-mini:${clusterdTags[0]} isn't pulled`;
-
-  it.each<[RawConfig, string, string, string | undefined]>([
-    [{}, 'latest', 'mesos', undefined],
-    [{}, clusterdTags[0], 'embedded', unpulled],
-    [{ seed: '1' }, 'latest', 'embedded', "the upstream programs can't use a seed"],
-    [{ engine: 'mesos' }, clusterdTags[0], 'mesos', undefined],
-    [{ components: { 'mesos-agent': { engine: 'mesos' } } }, clusterdTags[0], 'mesos', undefined],
-  ])('with %j and the pinned tag %s gets the engine %s', async (raw, pinned, engine, reason) => {
-    const chooseClusterdTag = async ({ configFolder }: { configFolder: string }) =>
-      configFolder === '/shop' ? pinned : undefined;
-    const parts = { detectDocker: async () => docker, runtime: async () => ({ ...fakeRuntime(), chooseClusterdTag }) };
-    const { record, notes } = await prepare(raw, undefined, parts);
-    expect(record.engine).toBe(engine);
-    expect(notes.join().match(/^Using Docker.* and the embedded servers, since (.*)/)?.[1], notes.join()).toBe(reason);
+  it.each<[string, ClusterRecord | undefined, string]>([
+    ['no record', undefined, 'embedded'],
+    ['kept upstream data', recordOf({}, { phase: 'kept', runtime: 'docker', engine: 'mesos' }), 'mesos'],
+    ['an upstream cluster', recordOf({}, { runtime: 'docker', engine: 'mesos' }), 'mesos'],
+  ])('with `engine: auto` and %s gets the right engine', async (_, stored, engine) => {
+    const docker = { available: true, version: '27.1.0', traits: { arch: 'amd64', cgroups: 'v2' } };
+    const parts = { detectDocker: async () => docker, runtime: async () => fakeRuntime() };
+    expect((await prepare({ engine: 'auto' }, stored, parts)).record.engine).toBe(engine);
   });
 });

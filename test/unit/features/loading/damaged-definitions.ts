@@ -181,7 +181,6 @@ export const readers: Record<string, Reader> = {
   'deploy to a Marathon with other rules': (context) => deployFile(context, createTarget('1.5.0')),
   async up(context, { patches }) {
     const project = await loadProject(context, createConfig(patches), { apps: pathsIn(context), containers: true });
-    await project.findUpstreamObstacle('apache');
     await checkDefinitions(context, createCluster(patches), await project.definitionsFor({ name: 'test', nodes: 1 }));
   },
   async 'the library'(context, { definition, patches }) {

@@ -212,14 +212,4 @@ describe('outside the selection', () => {
     expect((await select(['/web'], { containers: true, local: { build } })).ids).toEqual(['/web']);
     expect(existsSync(join(context.cwd, 'built'))).toBe(false);
   });
-
-  it('an app still decides the engine', async () => {
-    const other = app('/other', { env: { PW: '{{secret.pw}}' } });
-    const { context, paths, report } = createProject({ 'apps.json': [app('/web'), other] });
-    const config = applyDefaults({ name: 'dev' });
-    const findObstacle = async (selection?: object) =>
-      (await loadProject(context, config, { apps: paths, containers: false, selection })).findUpstreamObstacle('1.11');
-    expect(await findObstacle()).toContain('secrets');
-    expect(await findObstacle({ ids: ['/web'], report })).toBe(await findObstacle());
-  });
 });

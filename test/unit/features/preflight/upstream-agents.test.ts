@@ -3,7 +3,7 @@ import { messageOf } from '#support/errors';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
 import type { Engine, RawConfig } from '../../../../src/config/types.ts';
 import { toDefinitions } from '../../../../src/features/definitions/definition.ts';
-import { assertAgentsSupport, findAgentObstacle } from '../../../../src/features/preflight/upstream-agents.ts';
+import { assertAgentsSupport } from '../../../../src/features/preflight/upstream-agents.ts';
 import { makePlan } from '../../../../src/topology/plan.ts';
 import { makeAllocation } from '../../cluster/fakes.ts';
 
@@ -46,14 +46,4 @@ it('accepts everything if the user has set these flags, also as variables', () =
 
 it('accepts everything for embedded agents', () => {
   expect(listRejected('embedded')).toEqual([]);
-});
-
-it.each([
-  ['an app that needs Node.js', {}, {}, "the upstream programs can't run /web: it runs `node`"],
-  ['a suspended one', { instances: 0 }, {}, undefined],
-  ["the user's own image of the agent", {}, { image: 'own/agent:1' }, undefined],
-])('looks for an obstacle to upstream agents in %s', (_, fields, agent, obstacle) => {
-  const project = { ...toDefinitions('apps.json', { id: '/web', cmd: 'node .', ...fields }), secrets: new Map() };
-  const config = applyDefaults({ components: { 'mesos-agent': agent } }, 'test');
-  expect(findAgentObstacle(config, [project])?.split(',')[0]).toBe(obstacle);
 });

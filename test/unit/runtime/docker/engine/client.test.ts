@@ -130,14 +130,6 @@ describe('a Docker engine', () => {
     );
   });
 
-  it("isn't available if it refuses the requests for images", async () => {
-    await onSocket((request, response) =>
-      request.url?.includes('/images/') ? response.writeHead(403).end() : engine(current)(request, response),
-    );
-    const env = { DOCKER_HOST: `unix://${folder}/docker.sock` };
-    expect(await detectDocker(env, { listImages: () => ['zookeeper:3.9'] })).toMatchObject({ available: false });
-  });
-
   it('is detected with its version and traits', async () => {
     await onSocket(engine(current));
     expect(await detectDocker({ DOCKER_HOST: `unix://${folder}/docker.sock` })).toEqual({
