@@ -2,6 +2,9 @@ import { type Budgets, defaultBudgets } from '#protocols/devcluster/budgets';
 import { type Component, components, portNames, portTable } from '#protocols/devcluster/components';
 import { resolveAgentFolder } from '#protocols/mesos/agent-folder';
 import { readMesosFlag, type ServerInvocation } from '#protocols/mesos/read-flag';
+import { toRealPath } from '#support/files/checkout';
+import { folderContains } from '#support/files/links';
+import { isOpenPipe } from '#support/files/text-file';
 
 /** The parts of a cluster's record, as any release wrote it, that have changed since. */
 export interface StoredRecord {
@@ -12,10 +15,15 @@ export interface StoredRecord {
     budgets?: Budgets;
   };
   writtenBy?: { version: string } | undefined;
-  /** A copy of the list of `network.allowed`, which every write of the record renews. */
   allowedHosts?: readonly string[] | undefined;
   removedNodeVolumes?: object | undefined;
+  configFolder?: string | undefined;
+  configFile?: string | undefined;
+  configFolders?: readonly string[] | undefined;
   nestedWorktree?: string | undefined;
+  worktreeOf?: string;
+  worktree?: { folder: string } | undefined;
+  allocation?: { imageSet?: string; clusterdTag?: string | undefined };
   plan?: { runtime: string; endpoints: Readonly<Record<string, unknown>>; nodes: readonly StoredNode[] };
 }
 
@@ -33,17 +41,27 @@ interface StoredNode {
  * `findNewPorts`.
  */
 export function upgradeClusterRecord<R extends StoredRecord>(stored: R): R {
-  const steps = [addSettings, addBudgets, addComponents, addAgentFolders, dropStaleFields, restoreAllowedHosts];
+  const steps = [
+    addSettings,
+    addBudgets,
+    addComponents,
+    addAgentFolders,
+    dropStaleFields,
+    restoreAllowedHosts,
+    addClusterdTag,
+    addConfigFolders,
+    addNestedWorktree,
+  ];
   return steps.reduce((record, step) => step(record), stored);
 }
 
-/** Adds the settings that release 57d14b0 didn't have, with values that match how its clusters ran. */
+/** Adds the settings that the first release of 0.1.0 didn't have, with values that match how its clusters ran. */
 function addSettings<R extends StoredRecord>(record: R): R {
   const network = { share: false, credentials: false, pages: [], ...record.config.network };
   return { ...record, config: { catalog: [], ...record.config, network } };
 }
 
-/** Releases up to 7d0d0a0 had no budgets. */
+/** Releases up to 0.1.0 had no budgets. */
 function addBudgets<R extends StoredRecord>(record: R): R {
   return { ...record, config: { ...record.config, budgets: { ...defaultBudgets, ...record.config.budgets } } };
 }
@@ -82,8 +100,35 @@ function dropStaleFields<R extends StoredRecord>(record: R): R {
   return lastingFields as R;
 }
 
-/** The `up` of releases up to 0.12.0 drops `network.allowed` from the configuration, but keeps the list's copy. */
-function restoreAllowedHosts<R extends StoredRecord>(record: R): R {
-  const { allowedHosts: allowed, config } = record;
-  return allowed ? { ...record, config: { ...config, network: { allowed, ...config.network } } } : record;
+/**
+ * 0.13.0 stored a second copy of `network.allowed`, since the `up` of releases up to 0.12.0 drops the first. Nothing
+ * renews the copy, so it must not stay in the record.
+ */
+function restoreAllowedHosts<R extends StoredRecord>(stored: R): R {
+  const { allowedHosts: allowed, ...record } = stored;
+  const { config } = record;
+  return (allowed ? { ...record, config: { ...config, network: { allowed, ...config.network } } } : record) as R;
+}
+
+/** Releases up to 0.4.0 always took clusterd's image with the tag `latest`. */
+function addClusterdTag<R extends StoredRecord>(record: R): R {
+  const { allocation } = record;
+  if (!allocation?.imageSet || allocation.clusterdTag) return record;
+  return { ...record, allocation: { ...allocation, clusterdTag: 'latest' } };
+}
+
+/** Releases up to 0.6.0 record only the latest folder from which the cluster was set up. */
+function addConfigFolders<R extends StoredRecord>(record: R): R {
+  const { configFolder, configFile = '', configFolders = [], worktreeOf, nestedWorktree } = record;
+  if (!configFolder || isOpenPipe(configFile) || (worktreeOf && nestedWorktree)) return record;
+  return { ...record, configFolders: [...new Set([...configFolders, configFolder])] };
+}
+
+/** For a worktree without a file of its own, 0.7.0 recorded only the folder of the file above it. */
+function addNestedWorktree<R extends StoredRecord>(record: R): R {
+  const { worktree, configFolders = [] } = record;
+  if (!worktree || configFolders.some((folder) => folderContains(worktree.folder, folder))) return record;
+  const ownFolders = configFolders.filter((folder) => !folderContains(toRealPath(folder), worktree.folder));
+  if (ownFolders.length === configFolders.length) return record;
+  return { ...record, nestedWorktree: worktree.folder, configFolders: [...ownFolders, worktree.folder] };
 }

@@ -1,8 +1,8 @@
 import type { Build } from '#support/package/build-info';
 
 /**
- * A stored record that names the build which wrote it. Records of the first two releases have no such stamp, and are
- * recognised by their content.
+ * A stored record that names the build which wrote it. Records of the first two releases, both 0.1.0, have no such
+ * stamp, and are recognised by their content.
  *
  * Some formats can't hold a stamp, so it is stored elsewhere:
  *
@@ -10,7 +10,7 @@ import type { Build } from '#support/package/build-info';
  * - for Marathon's documents in ZooKeeper, in the znode `writer`
  * - for secrets, whose files hold only the value, and for tasks' records, which a shell writes, in the cluster's record
  *
- * The first two releases can read stamped records. When they change one, they may leave a later build's stamp in it.
+ * Those two releases can read stamped records. When they change one, they may leave a later build's stamp in it.
  */
 export interface Stamped {
   writtenBy?: Build | undefined;

@@ -118,7 +118,7 @@ export function chooseProgram(
 
 /** The image of a component that runs as the upstream program. */
 export function chooseUpstreamImage({ config, allocation }: ComponentContext, component: Component): ChosenImage {
-  return chooseImage(config, component, allocation.imageSet ?? 'clusterd', allocation.clusterdTag ?? 'latest');
+  return chooseImage(config, component, allocation.imageSet ?? 'clusterd', allocation.clusterdTag);
 }
 
 /** The default container, with what the image and the component need in addition. */

@@ -1,5 +1,4 @@
 import { posix } from 'node:path';
-import { type Budgets, defaultBudgets } from '#protocols/devcluster/budgets';
 import { lostTimeMetric } from '#protocols/devcluster/control';
 import { missingDockerMarker } from '#protocols/devcluster/markers';
 import { encodeServerSettings } from '#protocols/devcluster/server-settings';
@@ -94,8 +93,9 @@ function plan(context: ComponentContext): ServicePlan<{ url: string }> {
       ...blocklistVariables(context),
       ...routerVariables(context),
       ...jsonpVariables(context),
-      ...budgetVariables(config.budgets),
-      ...(engine === 'embedded' ? encodeServerSettings(selectTimingSettings('embedded agent', context)) : {}),
+      ...(engine === 'embedded'
+        ? encodeServerSettings({ ...selectTimingSettings('embedded agent', context), budgets: config.budgets })
+        : {}),
     },
     ...(runtime === 'docker' && engine === 'mesos' ? planUpstreamAgent(context) : {}),
     url,
@@ -119,12 +119,6 @@ function offeredPorts({ nodeAllocation, node, allocation, config }: ComponentCon
   const isFirst = allocation.nodes.find(({ address }) => address === nodeAllocation.address)?.name === node.name;
   const fixed = isFirst ? (config.network.fixedPorts ?? []) : [];
   return mergeRanges([nodeAllocation.taskPorts, ...fixed.map((port) => ({ begin: port, end: port }))]);
-}
-
-/** Defaults are left out, so that the plan stays the same as that of releases without budgets. */
-function budgetVariables(budgets: Budgets): Record<string, string> {
-  const changed = Object.entries(budgets).filter(([name, value]) => value !== defaultBudgets[name as keyof Budgets]);
-  return changed.length > 0 ? encodeServerSettings({ budgets: Object.fromEntries(changed) }) : {};
 }
 
 /**

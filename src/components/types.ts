@@ -66,7 +66,7 @@ export interface Allocation {
   image?: string;
   /** The image set that suits the engine, if the configuration doesn't name one. */
   imageSet?: ImageSetName;
-  /** The tag of clusterd's image, unless the configuration names one. Clusters of earlier releases lack it, and have `latest`. */
+  /** The tag of clusterd's image, unless the configuration names one. */
   clusterdTag?: string | undefined;
   /** Upstream programs found on this machine, for the components that use them in `process`. */
   programs?: Readonly<Partial<Record<Component, Program>>>;

@@ -17,7 +17,7 @@ export interface StatePaths {
   cluster(cluster: string): ClusterPaths;
   /** A cluster's snapshots. They are in a dot-folder, which no release takes for a cluster, and outlive `down`. */
   snapshotsDir(cluster: string): string;
-  /** Has a folder for each cluster. Releases up to 0.10.0 don't read it, so their scripts never meet these snapshots. */
+  /** Has a folder for each cluster. */
   readonly expiringSnapshotsDir: string;
 }
 

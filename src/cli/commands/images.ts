@@ -56,7 +56,7 @@ async function selectImages(context: Context<'images'>, engine: DockerEngine, po
     .read(config.name)
     .catch(() => undefined);
   const clusterdTag = record?.allocation?.imageSet
-    ? (record.allocation.clusterdTag ?? 'latest')
+    ? record.allocation.clusterdTag
     : await engine.with((docker) => chooseClusterdTag(docker, context.env, request));
   return {
     images: listNeededImages(config, config.engine === 'embedded' ? 'embedded' : 'mesos', suitableSet, clusterdTag),

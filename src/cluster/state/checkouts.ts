@@ -37,10 +37,10 @@ export function recordCheckout(
   const worktreeOf = stored ? stored.worktreeOf : ownWorktree && scope?.worktreeCluster?.worktreeOf;
   const nestedWorktree = isRecorded ? stored?.nestedWorktree : scope && findNestedWorktree(scope);
   const latest = { configFolder, configFile: file, nestedWorktree };
-  const earlierFolders = stored ? listConfigFolders(stored).filter((folder) => !isBorrowed(stored, folder)) : [];
+  const latestFolders = listSourceFolders({ ...latest, ...(worktreeOf && { worktreeOf }) });
   return {
     ...latest,
-    configFolders: listConfigFolders({ ...latest, configFolders: earlierFolders, ...(worktreeOf && { worktreeOf }) }),
+    configFolders: [...new Set([...(stored?.configFolders ?? []), ...latestFolders])],
     isNameOverridden: (scope?.isNameOverridden && (!stored || stored.isNameOverridden)) || undefined,
     sharingWorktrees: addWorktree(stored?.sharingWorktrees, worktreeOf && ownWorktree ? undefined : scope),
     ...(worktreeOf && { worktreeOf, worktree: ownWorktree ? toRecordedWorktree(ownWorktree) : stored?.worktree }),
@@ -75,12 +75,11 @@ function findNestedWorktree({ file, projectFolder }: Location): string | undefin
   return file !== undefined && projectFolder !== toRealPath(dirname(file)) ? projectFolder : undefined;
 }
 
-/** Lists the folders from which the cluster was set up. Releases up to 0.6.0 record only the latest. */
-function listConfigFolders(record: CheckoutFields): string[] {
+/** Lists the folders from which an `up` has set the cluster up. */
+function listSourceFolders(latest: CheckoutFields): string[] {
   // A worktree's own cluster doesn't belong to the folder above it, from which it only has the file.
-  const configFolder = record.worktreeOf && record.nestedWorktree ? undefined : findConfigFolder(record);
-  const latest = [configFolder, record.nestedWorktree].flatMap((folder) => folder ?? []);
-  return [...new Set([...(record.configFolders ?? []), ...latest])];
+  const configFolder = latest.worktreeOf && latest.nestedWorktree ? undefined : findConfigFolder(latest);
+  return [configFolder, latest.nestedWorktree].flatMap((folder) => folder ?? []);
 }
 
 function findConfigFolder({ configFolder, configFile }: CheckoutFields): string | undefined {
@@ -99,15 +98,7 @@ export function findClusterFolder(record: CheckoutFields): string | undefined {
 /** Converts a recorded folder to what `Location.projectFolder` is there. A folder that is gone has none. */
 function toProjectFolder(record: CheckoutFields, recorded: string | undefined): string | undefined {
   if (recorded === undefined || /^\/(dev|proc)(\/|$)/.test(recorded)) return undefined;
-  const folder = followFolder(record, recorded);
-  return folder && record.worktree && isBorrowed(record, folder) ? locateWorktree(record.worktree) : folder;
-}
-
-/** For a worktree without a file of its own, release 0.7.0 has recorded only the folder of the file above it. */
-function isBorrowed(record: CheckoutFields, folder: string): boolean {
-  const { worktree } = record;
-  if (!worktree || !folderContains(toRealPath(folder), worktree.folder)) return false;
-  return !listConfigFolders(record).some((each) => folderContains(worktree.folder, each));
+  return followFolder(record, recorded);
 }
 
 /** Returns the project's folder in which the latest `up` ran, unless that is gone. */
@@ -117,7 +108,11 @@ export function findOwnerFolder(record: CheckoutFields): string | undefined {
 
 /** Whether `up` has set the cluster up from the project in this folder, given as a real path. */
 export function isSetUpFrom(record: CheckoutFields, projectFolder: string): boolean {
-  return listConfigFolders(record).some((folder) => toProjectFolder(record, folder) === projectFolder);
+  return listProjectFolders(record).includes(projectFolder);
+}
+
+function listProjectFolders(record: CheckoutFields): string[] {
+  return [...new Set(record.configFolders?.flatMap((folder) => toProjectFolder(record, folder) ?? []))];
 }
 
 /**
@@ -125,7 +120,7 @@ export function isSetUpFrom(record: CheckoutFields, projectFolder: string): bool
  * folder or, for a command that finds no configuration file, all folders of its checkout.
  */
 export function listOtherProjects(record: CheckoutFields, { projectFolder }: Location, cwd: string): string[] {
-  const folders = [...new Set(listConfigFolders(record).flatMap((folder) => toProjectFolder(record, folder) ?? []))];
+  const folders = listProjectFolders(record);
   if (projectFolder !== undefined) return folders.filter((folder) => folder !== projectFolder);
   // Outside git, the innermost of these folders around the command is its checkout.
   const [enclosing] = folders

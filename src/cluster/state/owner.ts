@@ -10,18 +10,11 @@ import { isOwnerSocketClosed } from './owner-socket.ts';
 export interface ClusterOwner extends ProcessIdentity {
   /** Distinguishes owners in one process: the end of a worker thread must not remove the clusters of others. */
   id: string;
-  /**
-   * When the process became an owner, as an ISO 8601 time. Without this field, release 57d14b0 removes the owner's
-   * clusters if it uses the same state folder.
-   * @deprecated Only 57d14b0 reads it.
-   */
-  // biome-ignore lint/suspicious/noExplicitAny: programs for b77af15 leave it out, and others read it as a string
-  since?: any;
   /** The id of the boot from which the process's start time counts, on systems that count it that way. */
   boot?: string;
-  /** The PID namespace in which the pid is valid; empty on systems without them. Earlier releases don't record it. */
+  /** The PID namespace in which the pid is valid; empty on systems without them. Releases up to 0.5.0 omit it. */
   pidNamespace?: string;
-  /** Distinguishes a reboot from another machine with the same state folder. Earlier releases don't record it. */
+  /** Distinguishes a reboot from another machine with the same state folder. Releases up to 0.5.0 omit it. */
   hostname?: string;
 }
 
@@ -29,9 +22,8 @@ export interface ClusterOwner extends ProcessIdentity {
 export function createProcessOwner(): ClusterOwner {
   const identity = identifyProcess(process.pid) ?? { pid: process.pid, startTime: '' };
   const boot = bootId();
-  const since = new Date().toISOString();
   const location = { pidNamespace: readPidNamespace(), hostname: hostname() };
-  return { id: randomUUID(), ...identity, ...location, since, ...(boot === undefined ? {} : { boot }) };
+  return { id: randomUUID(), ...identity, ...location, ...(boot === undefined ? {} : { boot }) };
 }
 
 /** Whether the owner's process still runs; after a reboot another process may have its pid, and even its start time. */
@@ -43,7 +35,7 @@ export function isOwnerAlive(owner: ClusterOwner): boolean {
  * Finds out whether an owner has ended, also if containers share the state folder.
  * @param folder the folder of the owner's cluster
  * @returns `alive` also if the owner may run in another container of this machine; `unknown` if its process isn't here,
- * but the record is from another machine or an earlier release
+ * but the record is from another machine or doesn't say where the owner ran
  */
 export async function probeOwner(owner: ClusterOwner, folder: string): Promise<'alive' | 'ended' | 'unknown'> {
   if (isOwnerAlive(owner)) return 'alive';

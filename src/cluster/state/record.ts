@@ -9,7 +9,6 @@ import { removeTree } from '#support/files/remove-tree';
 import { type Build, describeBuild, thisBuild } from '#support/package/build-info';
 import { upgradeClusterRecord } from '../../compatibility/cluster-record.ts';
 import type { Stamped } from '../../compatibility/stored.ts';
-import { readAllowedHosts } from '../../config/isolation.ts';
 import { clusterNamePattern } from '../../config/names.ts';
 import type { ClusterConfig, Engine, RawConfig, RuntimeKind } from '../../config/types.ts';
 import { type StatePaths, statePaths } from '../../runtime/paths.ts';
@@ -25,7 +24,7 @@ import { fromStoredNames, toStoredNames } from './stored-names.ts';
  * this form, and `stored-names.ts` lists the fields whose stored keys differ from their names here.
  */
 export interface ClusterRecord extends Stamped {
-  /** Older releases reject a higher number, so raise it only if they would damage the cluster's data. */
+  /** Keep this number: the `down` of releases up to 0.13.0 deletes a cluster with a higher one without saving its data. */
   format: 1;
   name: string;
   /** Distinguishes clusters of the same name. */
@@ -38,7 +37,7 @@ export interface ClusterRecord extends Stamped {
    */
   phase: 'creating' | 'up' | 'stopped' | 'kept';
   runtime: RuntimeKind;
-  /** The daemon in which the nodes were last started. Releases up to 0.9.0 copy this field, but don't set it. */
+  /** The daemon in which the nodes were last started. A record of 0.9.0 or earlier may lack it, or have an outdated one. */
   dockerDaemon?: DockerDaemon | undefined;
   engine: Engine;
   config: ClusterConfig;
@@ -136,7 +135,7 @@ export function createRecordStore(env: Readonly<Record<string, string | undefine
     },
     async write(record) {
       if (record.plan) registerServiceCredentials(record.plan, paths.cluster(record.name));
-      const stamped = { ...record, allowedHosts: readAllowedHosts(record.config), writtenBy: thisBuild() };
+      const stamped = { ...record, writtenBy: thisBuild() };
       const json = `${JSON.stringify(toStoredNames(stamped))}\n`;
       try {
         await makeFolder(paths.cluster(record.name).folder);

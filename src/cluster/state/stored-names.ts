@@ -1,5 +1,5 @@
-// Some keys of cluster.json have other names in the code. Released versions read and write the same file, so the stored
-// keys never change; this module translates them when a record is read or written.
+// Some keys of cluster.json have other names in the code. Every release since 0.1.0 has stored these keys, and other
+// ones would need `format: 2`. This module translates them when a record is read or written.
 import { isObject } from '#support/values/is-object';
 
 /** For each part of a record, the names in the code and the keys that they are stored under. */

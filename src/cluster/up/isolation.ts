@@ -58,7 +58,7 @@ export function describeListChange({ options, previous, record }: UpRun): string
 }
 
 /**
- * A cluster that has a list but no router in its plan was last changed by an interrupted `up`, or by an older release.
+ * A cluster that has a list but no router in its plan was last changed by an interrupted `up`.
  * @throws DevclusterError CANNOT_ISOLATE
  */
 export function assertRouterIsPlanned({ name, config, plan }: ClusterRecord): void {

@@ -1,10 +1,9 @@
 // Compares a configuration file with the cluster that `up` has set up from it. Everything in this file is pure.
 import { isObject } from '#support/values/is-object';
 import { valueAt } from '#support/values/value-at';
-import { applyDefaults } from '../../config/defaults.ts';
 import { describeIsolationDifference, readAllowedHosts } from '../../config/isolation.ts';
 import type { LoadedConfig } from '../../config/load.ts';
-import { listChangedSettings, toRawConfig } from '../../config/recorded.ts';
+import { listChangedSettings } from '../../config/recorded.ts';
 import { settingRows, withSetting } from '../../config/settings.ts';
 import type { ClusterConfig, RawConfig } from '../../config/types.ts';
 import type { ClusterRecord } from '../state/record.ts';
@@ -23,8 +22,7 @@ const commandSettings = ['name', 'worktrees', 'parallel', 'samples', 'timeouts']
 export function listPendingSettings(loaded: LoadedConfig, record: ClusterRecord): string[] {
   // A temporary cluster has settings from its owner, which the record doesn't list as overrides.
   if (record.owner || record.wasTemporary) return [];
-  // The record of an earlier release lacks the defaults of newer settings.
-  const current = normalize(applyDefaults(toRawConfig(record.config), record.name));
+  const current = normalize(record.config);
   const listChanges = (config: ClusterConfig) => listChangedSettings(current, normalize(config));
   const desired = applyStoredOverrides(loaded, record);
   // The record also keeps overrides that the file has replaced since, so an override only explains a value that it equals.

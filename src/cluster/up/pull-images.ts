@@ -14,12 +14,7 @@ export async function pullImages(
   { config, configFolder, engine, allocation }: PlannedRecord,
   policy: PullPolicy = 'missing',
 ): Promise<number> {
-  const images = listNeededImages(
-    config,
-    engine,
-    allocation.imageSet ?? 'clusterd',
-    allocation.clusterdTag ?? 'latest',
-  );
+  const images = listNeededImages(config, engine, allocation.imageSet ?? 'clusterd', allocation.clusterdTag);
   if (!runtime.ensureImages || images.length === 0) return 0;
   const startedMs = performance.now();
   const hasPulled = await runtime.ensureImages({ images, policy, configFolder, progress, signal });

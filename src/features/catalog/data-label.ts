@@ -18,7 +18,7 @@ import {
 } from './data-info.ts';
 import type { EntryDestination } from './destination.ts';
 import type { CatalogEntry } from './entry.ts';
-import { findBuiltInEntry, isBuiltIn } from './find.ts';
+import { findBuiltInEntry } from './find.ts';
 import { catalogLabels, entryNameOf, readEntryOptions } from './installed.ts';
 import { judgeVersion } from './internal/data-versions.ts';
 import { type AppHistory, fetchFirstOptions } from './internal/first-options.ts';
@@ -37,8 +37,7 @@ interface EntryChange extends DataEnvironment {
 }
 
 interface LabelOutcome {
-  /** Undefined if the app is to stay without the label. */
-  info: EntryDataInfo | undefined;
+  info: EntryDataInfo;
   warnings: string[];
 }
 
@@ -116,16 +115,10 @@ async function planUpdate(change: EntryChange, definition: WorkloadFields, insta
     ...describeChangedOptions(id, listChangedOptions(stored), await listChangedSecrets(stored, values)),
     ...describeChangedVersion(id, present, version),
   ];
-  const installedValues = { ...entry.options, ...readEntryOptions(installed) };
-  const changesOptions = [...desired.options, ...desired.secrets].some(
-    ({ name }) => String(values[name]) !== String(installedValues[name]),
-  );
-  // A new label would restart an entry that an earlier release has added, so it waits for a change that does so anyway.
-  if (!label && isBuiltIn(entry) && !changesOptions && !changesVersion) return { info: undefined, warnings };
   return { info: changesVersion || !label ? { ...stored, dataVersion: present.dataVersion } : stored, warnings };
 }
 
-/** Describes the data of an app without the label, whose options an earlier release may have changed since. */
+/** Describes the data of an app without the label, whose options may have changed since its first version. */
 async function inferOrigin({ entry, runtime, marathon }: EntryChange, installed: AppInfo): Promise<EntryDataInfo> {
   const first = await fetchFirstOptions(marathon, installed.id).catch(fallBackTo(undefined));
   return describeNewData(entry, runtime, { ...entry.options, ...(first ?? readEntryOptions(installed)) });

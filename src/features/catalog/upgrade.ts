@@ -1,5 +1,5 @@
-// Plans the change of an installed entry whose upgrade would stall on the upstream Marathon. Up to release 0.8.0, minio,
-// opensearch and prometheus had such a health check, which the trash and `rollback` can bring back. This file is pure.
+// Plans the change of an installed entry whose upgrade would stall on the upstream Marathon. That happens if Mesos
+// runs none of its health checks, as in stored versions that the trash and `rollback` bring back. This file is pure.
 
 import { parentOf } from '#protocols/marathon/definition/path-id';
 import type { AppInfo } from '#protocols/marathon/types';
@@ -13,6 +13,7 @@ import { formatFindings } from '../preflight/findings.ts';
 import { checkStallingDefinition } from '../preflight/stalling-upgrades.ts';
 import { parseDefinitions } from '../preflight/workloads.ts';
 import { type Difference, differencesOf } from '../versions/differences.ts';
+import { catalogLabels } from './installed.ts';
 
 export interface UpgradeCircumstances {
   /** The first two are the Marathon of the user's own cluster. */
@@ -35,8 +36,8 @@ export function planEntryUpgrade(
   const findInstalled = (id: string) => apps.find((app) => app.id === id);
   const definitions = mapApps(rendered, (app, id) => {
     const installed = findInstalled(id);
-    return isBuiltIn && installed && keepsCheck(installed, app, marathon)
-      ? { ...app, healthChecks: installed.healthChecks, readinessChecks: installed.readinessChecks ?? [] }
+    return marathon === 'target' && isBuiltIn && installed && mustKeepCheck(installed)
+      ? keepCheck(installed, app)
       : app;
   });
   const { workloads } = parseDefinitions([definitions]);
@@ -54,17 +55,18 @@ export function planEntryUpgrade(
   return { definitions, appsToStop: marathon === 'upstream' ? stallingIds : [], warnings };
 }
 
-/** Others may use a target's entry. On the embedded Marathon, the new check waits for a change that restarts it anyway. */
-function keepsCheck(
-  installed: AppInfo,
-  desired: WorkloadDefinition,
-  marathon: UpgradeCircumstances['marathon'],
-): boolean {
+/** Others may use a target's entry, so it isn't stopped for a new check. */
+function mustKeepCheck(installed: AppInfo): boolean {
   // Entries for processes have the option `port` in their check, and only ever run on the embedded Marathon.
-  if (installed.container?.type !== 'DOCKER' || !hasUncountedTasks(installed) || marathon === 'upstream') return false;
-  return (
-    marathon === 'target' || listChanges(installed, desired).every(({ path }) => /^(health|readiness)Checks/.test(path))
-  );
+  return installed.container?.type === 'DOCKER' && hasUncountedTasks(installed);
+}
+
+/** Every upgrade stalls with such a check, so the label for the entry's data isn't worth one either. */
+function keepCheck(installed: AppInfo, desired: WorkloadDefinition): WorkloadDefinition {
+  const kept = { ...desired, healthChecks: installed.healthChecks, readinessChecks: installed.readinessChecks ?? [] };
+  const { [catalogLabels.data]: _, ...labels } = desired.labels ?? {};
+  const unlabelled = { ...kept, labels };
+  return listChanges(installed, unlabelled).length === 0 ? unlabelled : kept;
 }
 
 function listChanges(installed: AppInfo, desired: WorkloadFields): Difference[] {

@@ -29,7 +29,7 @@ import {
 } from './port-problems.ts';
 
 export type Ports = Record<PortName, number>;
-/** The ports of a stored allocation. One from an earlier release lacks the ports of newer components. */
+/** The ports of a stored allocation, which lacks those of components that are newer than the cluster. */
 export type KnownPorts = Partial<Ports>;
 
 /** The addresses and ports of all nodes, in order. */

@@ -8,11 +8,12 @@ import { settleAll } from '#support/async/promises';
 import { createByteReader, readFirstFile, readTarEntry } from '#support/tar/entries';
 import { paddingOf } from '#support/tar/header';
 import { buildTarEnvironment, findTarFailure, listPackArguments } from '#support/tar/pack';
+import { findUnmigratedContainer } from '../../compatibility/agent-folder.ts';
 import { agentVolumeName, labels, volumeName } from '../../components/docker-names.ts';
 import { hasMovedUpstreamAgent, isAgentInNodeData } from '../../topology/services.ts';
 import type { ClusterPlan, NodePlan } from '../../topology/types.ts';
 import type { AgentFolder } from '../types.ts';
-import { findAgentWithoutVolume } from './agent-volume.ts';
+import { openAgentStorage } from './agent-volume.ts';
 import { listClusterContainers } from './cluster-containers.ts';
 import { type ArchiveFetcher, createArchiveFetcher, HiddenFilesError } from './engine/container-files.ts';
 import { ignoreStatuses } from './engine/errors.ts';
@@ -21,6 +22,8 @@ import { containersOfNode } from './lifecycle.ts';
 import { createVolumeReader } from './node-files.ts';
 
 interface FolderRequest {
+  /** The folder of the cluster's record. */
+  folder: string;
   plan: ClusterPlan;
   node: NodePlan;
   /** Provides the nodes' image, for a node that has no container. */
@@ -50,12 +53,12 @@ export async function openDockerFolder(docker: Docker, request: FolderRequest): 
   const isMoved = !isAgentInNodeData(node);
   // An upstream agent then mounts folders of the daemon's machine into its tasks.
   if (hasMovedUpstreamAgent(node)) throw new Error(`its work_dir ${node.agentDir} lies outside the node's volume`);
-  const earlierAgent = await findAgentWithoutVolume(docker, plan, node);
-  if (earlierAgent) return openArchives(createArchiveFetcher(docker.getContainer(earlierAgent.id)), request);
+  const unmigrated = await findUnmigratedContainer(openAgentStorage(docker, request, node));
+  if (unmigrated) return openArchives(createArchiveFetcher(docker.getContainer(unmigrated.id)), request);
   const { volume, path } = isMoved
     ? { volume: agentVolumeName(plan.name, node.name, node.agentDir), path: node.agentDir }
     : { volume: volumeName(plan.name, node.name), path: node.allocation.dataDir };
-  // After a downgrade, the host's container lacks the volume of a moved folder.
+  // The host's container isn't certain to mount the volume of a moved folder.
   const host = isMoved ? undefined : (await containersOfNode(docker, plan, node)).units.find(({ isHost }) => isHost);
   if (!host && !(await ignoreStatuses(docker.getVolume(volume).inspect(), 404)))
     return openArchives(async () => undefined, request);

@@ -1,6 +1,7 @@
 // An agent's folder lies in its node's volume, unless `work_dir` has moved it. A moved folder gets a volume of its own,
 // so that it outlasts the agent's container.
 import type Docker from 'dockerode';
+import type { AgentStorage } from '../../compatibility/agent-folder.ts';
 import { agentVolumeName, labels } from '../../components/docker-names.ts';
 import { hasService, isAgentInNodeData } from '../../topology/services.ts';
 import type { ClusterPlan, NodePlan } from '../../topology/types.ts';
@@ -39,26 +40,27 @@ export function listAgentMounts(
   ];
 }
 
-/**
- * Finds an agent's container of 0.10.0 or earlier, which has the moved folder in its own file system. It doesn't count
- * if the volume is from before that container: its agent has then begun anew after a downgrade, without the data.
- */
-export async function findAgentWithoutVolume(
-  docker: Docker,
-  plan: ClusterPlan,
-  node: NodePlan,
-): Promise<ClusterContainer | undefined> {
-  if (!hasMovedAgent(node)) return undefined;
-  const [containers, volume] = await Promise.all([
-    listClusterContainers(docker, plan.name),
-    ignoreStatuses(docker.getVolume(agentVolumeName(plan.name, node.name, node.agentDir)).inspect(), 404),
-  ]);
-  const agent = containers.find((each) => each.node === node.name && each.component.includes('mesos-agent'));
-  return !volume || volume.Labels?.[labels.copiedFrom] === agent?.id ? agent : undefined;
+/** Gives access to the container and the volume of a moved folder. Another node has neither, and Docker isn't queried. */
+export function openAgentStorage(docker: Docker, cluster: Cluster, node: NodePlan): AgentStorage<ClusterContainer> {
+  const { name } = cluster.plan;
+  return {
+    async findContainer() {
+      const containers = hasMovedAgent(node) ? await listClusterContainers(docker, name) : [];
+      return containers.find((each) => each.node === node.name && each.component.includes('mesos-agent'));
+    },
+    async inspectVolume() {
+      if (!hasMovedAgent(node)) return undefined;
+      const volume = await ignoreStatuses(
+        docker.getVolume(agentVolumeName(name, node.name, node.agentDir)).inspect(),
+        404,
+      );
+      return volume && { copiedFrom: volume.Labels?.[labels.copiedFrom] };
+    },
+    copyToVolume: (agent) => copyAgentFolderToVolume(docker, cluster, node, agent),
+  };
 }
 
-/** Copies the moved folder of such a container to a new volume, in place of an earlier copy that may be incomplete. */
-export async function copyAgentFolderToVolume(
+async function copyAgentFolderToVolume(
   docker: Docker,
   cluster: Cluster,
   node: NodePlan,

@@ -33,7 +33,7 @@ export async function previewAllocation(env: Variables, request: AllocationReque
   const machine = await probeMachine(engine, await engine.with((docker) => ensureEmbeddedImage(docker, engineInfo)));
   // Compose can't open a tunnel, so Docker publishes the ports in its place.
   const forwarded = decideRoute(machine, request.publish) === 'forwarder';
-  // The file may run on another engine, and scripts rely on its addresses. So unlike `up`, it has an address for each
+  // The file may run on another engine, whose machine isn't known here. So unlike `up`, it has an address for each
   // node even if the engine is in a virtual machine or elsewhere.
   const { isThisMachine, isInEngine } = await engine.machine();
   const isPerNode = hasAddressPerNode(machine, request.addresses === 'per-node' || isInEngine || !isThisMachine);

@@ -72,7 +72,8 @@ export function createDockerRuntime(options: RuntimeOptions): Runtime {
     async openAgentFolder(plan, node, signal) {
       const { openDockerFolder } = await import('./agent-folder.ts');
       const ensureImage = () => embeddedImage(runtimeState, { existing: { name: plan.name } });
-      return engine.with((docker) => openDockerFolder(docker, { plan, node, ensureImage, signal }));
+      const { folder } = paths.cluster(plan.name);
+      return engine.with((docker) => openDockerFolder(docker, { plan, folder, node, ensureImage, signal }));
     },
     async readAgentVolumes(cluster, read, signal, isSelected = () => true) {
       const { readAgentVolumes } = await import('./agent-folder.ts');

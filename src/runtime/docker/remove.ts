@@ -1,10 +1,10 @@
 import type Docker from 'dockerode';
 import { settleAll } from '#support/async/promises';
 import { retry } from '#support/async/retry';
+import { migrateAgentFolder } from '../../compatibility/agent-folder.ts';
 import { labels } from '../../components/docker-names.ts';
-import type { ClusterPlan } from '../../topology/types.ts';
 import type { RemovalOptions } from '../types.ts';
-import { copyAgentFolderToVolume, findAgentWithoutVolume } from './agent-volume.ts';
+import { openAgentStorage } from './agent-volume.ts';
 import { forEachContainer, listClusterContainers, removeContainer } from './cluster-containers.ts';
 import { engineMessage, ignoreStatuses } from './engine/errors.ts';
 import { stopTasks } from './lifecycle.ts';
@@ -23,9 +23,9 @@ interface DockerRemoval extends RemovalOptions {
  * @returns false if `confirm` has declined
  */
 export async function removeFromDocker(docker: Docker, cluster: string, options: DockerRemoval): Promise<boolean> {
-  const { confirm = async () => true } = options;
+  const { plan, folder, confirm = async () => true } = options;
   const filters = { label: [`${labels.cluster}=${cluster}`] };
-  const isOurs = (each: { folder: string | undefined }) => each.folder === undefined || each.folder === options.folder;
+  const isOurs = (each: { folder: string | undefined }) => each.folder === undefined || each.folder === folder;
   const [all, networks, volumes] = await Promise.all([
     listClusterContainers(docker, cluster),
     docker.listNetworks({ filters }),
@@ -37,14 +37,15 @@ export async function removeFromDocker(docker: Docker, cluster: string, options:
   const ownContainers = all.filter((each) => (each.kind === 'task' ? !hasForeignNamesake : isOurs(each)));
   // A container that can't be stopped is still removed by force.
   if (options.graceMs) await stopTasks(docker, ownContainers, options.graceMs).catch(() => {});
-  if (options.plan && !hasForeignNamesake) await keepAgentFolders(docker, options.plan, options.folder);
+  if (plan && !hasForeignNamesake)
+    for (const node of plan.nodes) await migrateAgentFolder(openAgentStorage(docker, { plan, folder }, node));
   await forEachContainer(docker, ownContainers, removeContainer);
   // An agent may have started further containers while its node was being removed.
   const lateContainers =
     ownContainers.length === 0 || hasForeignNamesake ? [] : await listClusterContainers(docker, cluster);
   if (!(await confirm())) return false;
   await forEachContainer(docker, lateContainers, removeContainer);
-  await releaseNamedNetworks(docker, { cluster, folder: options.folder });
+  await releaseNamedNetworks(docker, { cluster, folder });
   const folderOf = (given: Record<string, string> | undefined | null) => given?.[labels.folder];
   await settleAll([
     ...networks.filter(({ Labels }) => isOurs({ folder: folderOf(Labels) })).map(({ Id }) => removeNetwork(docker, Id)),
@@ -53,13 +54,6 @@ export async function removeFromDocker(docker: Docker, cluster: string, options:
       .map(({ Name }) => removeVolume(docker.getVolume(Name))),
   ]);
   return true;
-}
-
-async function keepAgentFolders(docker: Docker, plan: ClusterPlan, folder: string): Promise<void> {
-  for (const node of plan.nodes) {
-    const agent = await findAgentWithoutVolume(docker, plan, node);
-    if (agent) await copyAgentFolderToVolume(docker, { plan, folder }, node, agent);
-  }
 }
 
 /** The removal is retried, since a container that is being removed uses its volume a little longer. */

@@ -1,10 +1,11 @@
 import type Docker from 'dockerode';
 import { withResolvers } from '#support/async/promises';
 import { noProgress, type Progress } from '#support/logging/progress';
+import { migrateAgentFolder } from '../../compatibility/agent-folder.ts';
 import { nodeOf } from '../../topology/services.ts';
 import type { ClusterPlan, NodePlan, UnitPlan } from '../../topology/types.ts';
 import type { StatePaths } from '../paths.ts';
-import { copyAgentFolderToVolume, findAgentWithoutVolume } from './agent-volume.ts';
+import { openAgentStorage } from './agent-volume.ts';
 import { isContainerAlive } from './cluster-containers.ts';
 import { type ContainerContext, hasHolder, holderContainer, unitContainer } from './container-specs.ts';
 import type { DockerEngine } from './engine/engine.ts';
@@ -114,10 +115,9 @@ export async function ensureRouter(runtimeState: DockerRuntimeState, plan: Clust
   await runtimeState.routerStart;
 }
 
-/** A start replaces the stopped container of an earlier release, and leaves a running one alone. */
-async function keepAgentFolder(docker: Docker, context: ContainerContext, node: NodePlan): Promise<void> {
-  const agent = await findAgentWithoutVolume(docker, context.plan, node);
-  if (agent && !isContainerAlive(agent)) await copyAgentFolderToVolume(docker, context, node, agent);
+/** A start may replace a stopped container, and leaves a running one alone. */
+function keepAgentFolder(docker: Docker, context: ContainerContext, node: NodePlan): Promise<void> {
+  return migrateAgentFolder(openAgentStorage(docker, context, node), (agent) => !isContainerAlive(agent));
 }
 
 /** Starts the node's holder. Units of the node that start at the same time share one such start. */

@@ -1032,12 +1032,12 @@ it("keeps the tag of clusterd's image that a cluster was created with", { tags: 
   expect((await bringUp()).record.allocation.clusterdTag).toBe('first');
 });
 
-it("chooses no tag of clusterd's image for a cluster that was stored without one, as by 0.4.0", async () => {
+it("keeps the tag `latest` of clusterd's image for a cluster that was stored without one, as by 0.4.0", async () => {
   const { reserve } = runtime;
   runtime.reserve = async (...args) => ({ ...(await reserve(...args)), imageSet: 'clusterd' });
   await bringUp({ nodes: 1 });
   runtime.chooseClusterdTag = async () => 'newer';
-  expect((await bringUp()).record.allocation.clusterdTag).toBeUndefined();
+  expect((await bringUp()).record.allocation.clusterdTag).toBe('latest');
 });
 
 it('keeps the certificate authority of a cluster with a load balancer, and repairs its ca.pem', {

@@ -54,3 +54,32 @@ describe('the record of a released version', () => {
     expect(upgradeClusterRecord(once)).toEqual(once);
   });
 });
+
+describe('an old form of a field', () => {
+  const upgrade = (fields: object) => upgradeClusterRecord({ ...stored('a6804d3'), ...fields });
+
+  it('restores network.allowed from the copy of 0.13.0, and drops that copy', () => {
+    const record = upgrade({ allowedHosts: ['example.com'] });
+    expect(record.config.network.allowed).toEqual(['example.com']);
+    expect(record).not.toHaveProperty('allowedHosts');
+  });
+
+  it.each([
+    [{ imageSet: 'clusterd' }, 'latest'],
+    [{ imageSet: 'clusterd', clusterdTag: 'v1' }, 'v1'],
+    [{}, undefined],
+  ])('gives the allocation %j the tag %s', (allocation, tag) => {
+    expect(upgrade({ allocation }).allocation?.clusterdTag).toBe(tag);
+  });
+
+  it("lists the latest folder among the cluster's folders", () => {
+    expect(upgrade({ configFolder: '/shop', configFolders: undefined }).configFolders).toEqual(['/shop']);
+  });
+
+  it("gives a worktree's cluster its worktree in place of the folder above it", () => {
+    const worktree = { folder: '/shop/trees/a' };
+    const record = upgrade({ worktreeOf: 'shop', worktree, configFolder: '/shop', configFolders: ['/shop'] });
+    expect(record).toMatchObject({ nestedWorktree: worktree.folder, configFolders: [worktree.folder] });
+    expect(upgradeClusterRecord(record)).toEqual(record);
+  });
+});

@@ -39,9 +39,9 @@ describe('the plan of upstream programs in Docker', () => {
       );
   });
 
-  it("keeps clusterd's tag `latest` for a cluster of an earlier release", () => {
+  it("takes clusterd's tag from the allocation", () => {
     const config = applyDefaults({}, 'test');
-    const allocation = { ...makeAllocation(config), imageSet: 'clusterd' as const };
+    const allocation = { ...makeAllocation(config), imageSet: 'clusterd' as const, clusterdTag: 'latest' };
     const plan = JSON.stringify(makePlan({ config, allocation, runtime: 'docker', engine: 'mesos' }));
     expect(new Set(plan.match(/mesos-mini:[\w.-]+/g))).toEqual(new Set(['mesos-mini:latest']));
     expect(servicesOf().service('mesos-agent').image).toBe('avhost/mesos-mini:v1.11.0-0.8.0');

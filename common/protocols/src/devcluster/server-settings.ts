@@ -59,7 +59,7 @@ export interface ServerSettings {
   labelsSecrets: boolean | undefined;
   /** Whether Marathon refuses the requests that the upstream one refuses. */
   isStrict: boolean | undefined;
-  /** The agent's disk budgets that differ from the defaults. */
+  /** The agent's disk budgets. Those that are left out have their defaults. */
   budgets: Partial<Budgets>;
 }
 

@@ -1,4 +1,4 @@
-// Chooses the tag of clusterd's image. Earlier releases used `latest`, so projects, machines and mirrors may have only that.
+// Chooses the tag of clusterd's image. A project's lock file, a machine or a mirror may have only `latest`.
 // Agents get wide privileges, so their image shouldn't change unnoticed, as `latest` can. But the versioned tag is known
 // only from the fork's Makefile, so `up` looks for both, and stores its choice in the allocation. Giving one image the
 // other's tag would be simpler, but `status` would then report a version that doesn't run.

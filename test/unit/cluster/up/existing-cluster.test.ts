@@ -15,7 +15,7 @@ import { fakeProbe, fakeRuntime } from '../fakes.ts';
 
 /** As in Docker, a stored allocation keeps its route. */
 async function createUpstreamCluster({ canForward = true, network = {} as RawConfig['network'] } = {}) {
-  const { cwd, env } = await createProject();
+  const { cwd, env } = await createProject({ 'devcluster.yml': { network } });
   const records = createRecordStore(env);
   const fake = fakeRuntime();
   const removals: boolean[] = [];
@@ -46,7 +46,7 @@ async function createUpstreamCluster({ canForward = true, network = {} as RawCon
     detectDocker: async () => undefined,
     probe: fakeProbe(() => plan!),
   };
-  const loaded = await loadConfig({ cwd, env: {}, flags: { runtime: 'docker', engine: 'mesos', network } });
+  const loaded = await loadConfig({ cwd, env: {}, flags: { runtime: 'docker', engine: 'mesos' } });
   const bringUp = () => up(context, { loaded, keepFailed: false, wait: false });
   const replan = (record: PlannedRecord) => write({ ...record, plan: makePlan(record) });
   return { record: (await bringUp()).record, write, replan, bringUp, removals };

@@ -208,6 +208,8 @@ describe('a cluster whose record has a list, but whose plan has no router', () =
     await bringUp('[db]');
     const file = join(context.records.paths.cluster('test').folder, 'cluster.json');
     const stored = JSON.parse(await readFile(file, 'utf8'));
+    // 0.13.0 stored this copy, which is all that the `up` of 0.12.0 leaves of the list.
+    stored.allowedHosts = stored.config.network.allowed;
     delete stored.config.network.allowed;
     delete stored.plan.router;
     await writeFile(file, JSON.stringify(stored));

@@ -131,10 +131,10 @@ describe('an option that applies only to new data', () => {
 });
 
 describe('an entry that an earlier release has added', () => {
-  it('keeps its definition while it is unchanged', async () => {
-    const { earlierApp } = await add('postgres', ['database=shop']);
-    const { app, warnings } = await add('postgres', [], { over: earlierApp });
-    expect([app, warnings]).toEqual([earlierApp, []]);
+  it('gets the label of its data, and no other change', async () => {
+    const added = await add('postgres', ['database=shop']);
+    const { app, warnings } = await add('postgres', [], { over: added.earlierApp });
+    expect([app, warnings]).toEqual([added.app, []]);
   });
 
   it('remembers its options from the first change on', async () => {
@@ -154,7 +154,8 @@ describe('an entry that an earlier release has added', () => {
       version: async (_, version) => apps[versions.indexOf(version)]!.earlierApp,
     };
     const { app, warnings } = await add('postgres', [], { over, history });
-    expect([app, warnings]).toEqual([over, [expect.stringContaining("database 'first'")]]);
+    expect(warnings).toEqual([expect.stringContaining("database 'first'")]);
+    expect((await add('postgres', [], { over: app })).warnings).toEqual(warnings);
     expect((await add('postgres', ['database=first'], { over, history })).warnings).toEqual([]);
   });
 });

@@ -15,10 +15,11 @@ import { findUpstreamIssues } from '#protocols/marathon/upstream-rules/index';
 import type { EntryDestination } from '../../../../src/features/catalog/destination.ts';
 import { readEntry } from '../../../../src/features/catalog/entry.ts';
 import { entryNames, withEntry } from '../../../../src/features/catalog/find.ts';
-import { entryId, findInstalledEntry } from '../../../../src/features/catalog/installed.ts';
+import { catalogLabels, entryId, findInstalledEntry } from '../../../../src/features/catalog/installed.ts';
 import { findPrograms } from '../../../../src/features/catalog/internal/programs.ts';
 import { type EntryChoices, prepareEntry } from '../../../../src/features/catalog/prepare.ts';
 import { planEntryUpgrade } from '../../../../src/features/catalog/upgrade.ts';
+import { mapApps } from '../../../../src/features/definitions/definition.ts';
 import { asMac } from '../../../support/as-mac.ts';
 import { buildAppInfo } from '../../../support/builders.ts';
 
@@ -392,8 +393,7 @@ describe("minio that was added with MinIO's own image", () => {
 
 describe.each(['minio', 'opensearch', 'prometheus'])('an installed %s', { tags: ['extended'] }, (name) => {
   it.each([
-    ['HTTP', 1, 'embedded', [], 'HTTP'],
-    ['HTTP', 1, 'embedded', ['version=9'], 'HTTP+MESOS_TCP'],
+    ['HTTP', 1, 'embedded', [], 'HTTP+MESOS_TCP'],
     ['HTTP', 1, 'upstream', [], 'HTTP+MESOS_TCP after a stop'],
     ['HTTP', 0, 'upstream', [], 'HTTP+MESOS_TCP after a stop'],
     ['HTTP+MESOS_TCP', 1, 'upstream', ['version=9'], 'HTTP+MESOS_TCP'],
@@ -423,4 +423,17 @@ describe.each(['minio', 'opensearch', 'prometheus'])('an installed %s', { tags: 
       expect(definitions.apps[0]!.readinessChecks).toHaveLength(expected.includes('MESOS_TCP') ? 1 : 0);
     },
   );
+
+  it("isn't restarted on a target for the label of its data, if that upgrade would stall", async () => {
+    const app = serializeApp((await deployed(name, place())) as never) as AppInfo;
+    const healthChecks = app.healthChecks!.filter(({ protocol }) => protocol === 'HTTP');
+    const apps = [{ ...app, healthChecks, readinessChecks: [] }];
+    const { definitions } = await prepare(name, place({ apps }));
+    const labelled = mapApps(definitions, (each) => ({
+      ...each,
+      labels: { ...each.labels, [catalogLabels.data]: '{}' },
+    }));
+    const upgrade = planEntryUpgrade(labelled, { marathon: 'target', apps, isBuiltIn: true });
+    expect([upgrade.definitions.apps[0]!.labels, upgrade.warnings]).toEqual([definitions.apps[0]!.labels, []]);
+  });
 });

@@ -5,13 +5,11 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { noProgress } from '#support/logging/progress';
 import { createSelectionReporter } from '../../../../src/cli/deploying/selection-text.ts';
-import { applyDefaults } from '../../../../src/config/defaults.ts';
 import { allApps } from '../../../../src/features/definitions/definition.ts';
 import { orderByDependencies } from '../../../../src/features/definitions/deployment-order.ts';
 import { withPosition } from '../../../../src/features/definitions/internal/rejection.ts';
 import { loadDefinitions } from '../../../../src/features/loading/load.ts';
 import type { SelectionOptions } from '../../../../src/features/loading/selection.ts';
-import { loadProject } from '../../../../src/features/project/project.ts';
 
 const app = (id: string, fields: object = {}) => ({ id, cmd: 'sleep 9', ...fields });
 const pod = (id: string, fields: object = {}) => ({

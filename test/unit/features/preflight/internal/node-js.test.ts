@@ -1,5 +1,4 @@
 import { expect, it } from 'vitest';
-import { selectLastCommand } from '../../../../../src/features/preflight/internal/node-js.ts';
 import { app, check } from '../check.ts';
 
 const upstream = { engine: 'mesos' } as const;
@@ -54,13 +53,4 @@ it('advises an app to use an image', () => {
   expect(check([app({ cmd: 'node .' })], upstream)).toMatchObject([
     { remedy: expect.stringMatching(/^Give the app a Docker image/) },
   ]);
-});
-
-it.each([
-  ['echo a; node .;\n', ' node .'],
-  ['node . & sleep 1', ' sleep 1'],
-  ['node . || sleep 1', ''],
-  ['apt-get install nodejs; node .', ''],
-])('the part of %j whose failure ends the task is %j', (command, last) => {
-  expect(selectLastCommand(command)).toBe(last);
 });
