@@ -132,8 +132,8 @@ describe.skipIf(noGit)('the other checkouts of a cluster', () => {
     const { at, records, up } = await createCheckouts(separate);
     await rm(at('in/x/devcluster.yml').cwd);
     const old = { ...(await up('in/x')), nestedWorktree: undefined, configFolders: [at('.').cwd] };
-    expect(await findOtherCheckouts(contextOf(at('in/x')), old)).toEqual([]);
     await records.write(old);
+    expect(await findOtherCheckouts(contextOf(at('in/x')), (await records.read(old.name))!)).toEqual([]);
     expect(await findOtherCheckouts(contextOf(at('in/x')), await up('in/x'))).toEqual([]);
   });
 

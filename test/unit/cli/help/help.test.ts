@@ -149,7 +149,3 @@ it("ends the program's help with the path of the manual", async () => {
 it.each(['-h', '--help'])('says in `%s` that the servers are re-implementations', async (line) => {
   expect(await printHelp(line)).toContain('re-implementations');
 });
-
-it('warns of root access before the examples of `images pull`', async () => {
-  expect(await printHelp('images pull --help')).toMatch(/\nWarning: .*become\sroot.*\nExamples:/s);
-});

@@ -132,9 +132,11 @@ describe('an option that applies only to new data', () => {
 
 describe('an entry that an earlier release has added', () => {
   it('gets the label of its data, and no other change', async () => {
-    const added = await add('postgres', ['database=shop']);
-    const { app, warnings } = await add('postgres', [], { over: added.earlierApp });
-    expect([app, warnings]).toEqual([added.app, []]);
+    const { earlierApp } = await add('postgres', ['database=shop']);
+    const { app, warnings } = await add('postgres', [], { over: earlierApp });
+    const labels = { ...earlierApp.labels, 'devcluster.catalog.data': expect.stringContaining('"initial":"shop"') };
+    expect([app, warnings]).toEqual([{ ...earlierApp, labels }, []]);
+    expect((await add('postgres', [], { over: app })).app).toEqual(app);
   });
 
   it('remembers its options from the first change on', async () => {
