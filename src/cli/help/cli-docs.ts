@@ -108,9 +108,8 @@ function formatCommand(
 }
 
 function formatBody(help: HelpPage, sections: readonly HelpPage[]): string[] {
-  const { warning, notes = [], usage, options } = help;
-  const parts = warning ? [`**${escapeTags(warning)}**`] : [];
-  parts.push(...formatExampleBlock(help), ...notes.map(escapeTags));
+  const { notes = [], usage, options } = help;
+  const parts = [...formatExampleBlock(help), ...notes.map(escapeTags)];
   if (help.arguments.length > 0) parts.push(adaptCommands`Usage: \`devcluster ${usage}\``);
   parts.push(...formatItems(help, sections));
   const sharedNames = options.filter((option) => sharedOptions.includes(option)).map(longNameOf);

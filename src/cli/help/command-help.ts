@@ -24,7 +24,6 @@ export function formatCommandHelp({ command, action }: HelpRequest, columns: num
   const sections = [
     verbatim`Usage: devcluster ${help.usage}`,
     wrap(help.description),
-    ...(help.warning ? [wrap(`Warning: ${help.warning}`)] : []),
     `Examples:\n${formatExamples(help.examples, '  ', width)}`,
     ...(help.notes ?? []).map(wrap),
     ...formatList('Actions:', help.actions, width),

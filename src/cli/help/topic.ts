@@ -3,8 +3,6 @@
 export interface Explanation {
   /** Says what the command does, in whole sentences. */
   description: string;
-  /** A risk to know before running the command. It precedes the examples. */
-  warning?: string;
   /** Command lines, each under a phrase that says what it does. */
   examples: Readonly<Record<string, string>>;
   /** Paragraphs that follow the examples. */

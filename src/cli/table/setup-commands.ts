@@ -12,7 +12,7 @@ export const setupCommands = [
     options: [
       {
         flags: '--images',
-        summary: 'pull the images of the upstream programs too; read the warning in `images pull --help` first',
+        summary: 'pull the images of the upstream programs too',
       },
     ],
   },
