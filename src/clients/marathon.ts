@@ -213,7 +213,7 @@ export function createMarathonClient(endpoint: ServiceEndpoint): MarathonClient 
   return client;
 }
 
-/** Returns undefined if Marathon responds with anything but a log, as that of an early release does. */
+/** Returns undefined if Marathon responds with anything but a log, as an upstream one does. */
 async function requestActivity(
   endpoint: ServiceEndpoint,
   method: string,
