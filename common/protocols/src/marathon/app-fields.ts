@@ -4,7 +4,7 @@ import type { AppDefinition } from './types.ts';
 export interface AppField {
   /** The default that Marathon adds if the field is absent. */
   readonly default?: unknown;
-  /** The default in earlier releases. */
+  /** The default in earlier versions of Marathon. */
   readonly olderDefault?: unknown;
   /** Whether the order of its elements has no meaning. */
   readonly unordered?: true;
@@ -54,7 +54,7 @@ export const appFields = {
   user: {},
 } as const satisfies Record<Exclude<keyof AppDefinition, 'id' | 'version' | 'versionInfo'>, AppField>;
 
-/** Fields of earlier releases, which are accepted and converted to the current ones. */
+/** Fields of earlier versions of Marathon, which are accepted and converted to the current ones. */
 export const legacyAppFields = ['ipAddress', 'ports', 'storeUrls', 'uris'] as const;
 
 /** The fields of an app in Marathon's responses that aren't a part of its definition. */
