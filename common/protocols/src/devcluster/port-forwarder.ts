@@ -83,8 +83,8 @@ export interface ForwarderStatus {
   services: readonly string[];
   /** Why ports of tasks couldn't be opened, a sentence each. */
   tasks: readonly string[];
-  /** Why gates couldn't be set up. It is optional since `status` must read the line of any forwarder. */
-  gates?: readonly string[];
+  /** Why gates couldn't be set up, a sentence each. */
+  gates: readonly string[];
   /** What the check of users lacks to see through NAT. */
   natLookupLacks?: NatLookupNeed | undefined;
   /** How many tunnels are open. The field is missing until the first has been opened. */

@@ -221,6 +221,6 @@ async function readHolderProblem(docker: Docker, { name, nodes }: ClusterPlan): 
 }
 
 function selectAccessProblems({ nodes }: ClusterPlan, { gates, natLookupLacks }: ForwarderStatus): AccessProblems {
-  const gateProblem = nodes.some(gateOf) ? gates?.[0] : undefined;
+  const gateProblem = nodes.some(gateOf) ? gates[0] : undefined;
   return { ...(gateProblem && { gateProblem }), ...(natLookupLacks && { natLookupLacks }) };
 }
