@@ -4,6 +4,7 @@ import { fallBackTo } from '#support/ignored-errors';
 import type { Progress } from '#support/logging/progress';
 import {
   createIncompatibleNodesError,
+  hasIncompatiblePlan,
   mayRunIncompatibleNode,
   runsIncompatibleNode,
 } from '../compatibility/node-programs.ts';
@@ -84,15 +85,15 @@ export async function openCluster(
   if (!isPlanned(record) || record.phase === 'kept')
     throw await noSuchClusterError(context, name, record?.phase === 'kept');
   const cluster = await connectToCluster(context, record);
-  if (!allowsIncompatibleNodes) await assertCompatibleNodes(cluster);
+  if (!allowsIncompatibleNodes && (await hasIncompatibleNodes(cluster))) throw createIncompatibleNodesError(name);
   return cluster;
 }
 
 /** If the runtime can't be queried, the command goes on, since it may need only the cluster's ports. */
-async function assertCompatibleNodes({ record, runtime }: OpenCluster): Promise<void> {
-  if (!mayRunIncompatibleNode(record)) return;
-  const units = await runtime.inspect(record.plan, { servicesOn: [] }).catch(fallBackTo([]));
-  if (runsIncompatibleNode(units)) throw createIncompatibleNodesError(record.name);
+export async function hasIncompatibleNodes({ record, runtime }: OpenCluster): Promise<boolean> {
+  if (hasIncompatiblePlan(record.plan)) return true;
+  if (!mayRunIncompatibleNode(record)) return false;
+  return runsIncompatibleNode(await runtime.inspect(record.plan, { servicesOn: [] }).catch(fallBackTo([])));
 }
 
 /** Loads a cluster's runtime, and opens its tunnel again if that has ended. A failure of the tunnel is only a warning. */

@@ -5,6 +5,7 @@ import { settleAll } from '#support/async/promises';
 import { adaptCommands, verbatim } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
 import { runStep } from '#support/steps/run-steps';
+import { createIncompatibleNodesError, hasIncompatiblePlan } from '../compatibility/node-programs.ts';
 import type { UnitStatus } from '../runtime/types.ts';
 import type { NodePlan } from '../topology/types.ts';
 import { type ClusterContext, type OpenCluster, openCluster } from './context.ts';
@@ -12,7 +13,7 @@ import { assertInCurrentDaemon, type DaemonMismatch } from './daemon/mismatch.ts
 import { assertNoOtherJob } from './daemon/other-job.ts';
 import { findNode, findParts } from './nodes/parts.ts';
 import { repairMissingParts } from './nodes/repair.ts';
-import { endNodeFault, findStartActions, runStartActions } from './nodes/start-actions.ts';
+import { endNodeFault, findStartActions, resumeUnknownHosts, runStartActions } from './nodes/start-actions.ts';
 import { createNodeStopRun, stopIfIncompatible, stopNodes } from './nodes/stop-nodes.ts';
 import { buildWaitOptions, startAndWait } from './readiness/wait.ts';
 import { withClusterLock } from './state/lock.ts';
@@ -44,8 +45,9 @@ export function stop(context: ClusterContext, name: string, options: LifecycleOp
 /** Starts what was stopped or has failed, and waits until it is ready. */
 export function start(context: ClusterContext, name: string, options: LifecycleOptions): Promise<LifecycleResult> {
   return changeCluster(context, { name, command: 'start', wait: options.wait }, async (storedCluster, mismatch) => {
-    assertRouterIsPlanned(storedCluster.record);
+    assertPlanIsUsable(storedCluster.record);
     const cluster = await repairMissingParts(context, storedCluster, mismatch);
+    await resumeUnknownHosts(cluster, listWholeNodes(findParts(cluster.record.plan, options.part)), context.signal);
     const statuses = await inspectToStart(cluster, options);
     const effectiveOptions = await widenIfIncompatible(context, cluster, statuses, options);
     const wereAllStopped = effectiveOptions !== options;
@@ -62,7 +64,7 @@ export async function restart(
   let stopSeconds = 0;
   const change = { name, command: 'restart', wait: options.wait };
   const result = await changeCluster(context, change, async (storedCluster, mismatch) => {
-    assertRouterIsPlanned(storedCluster.record);
+    assertPlanIsUsable(storedCluster.record);
     const cluster = await repairMissingParts(context, storedCluster, mismatch);
     const statuses = await cluster.runtime.inspect(cluster.record.plan, { servicesOn: [] });
     const effectiveOptions = await widenIfIncompatible(context, cluster, statuses, options);
@@ -81,6 +83,12 @@ export async function restart(
     return withPhase(cluster.record, 'up', options);
   });
   return { ...result, stopSeconds };
+}
+
+/** Only `up` makes a new plan. @throws DevclusterError if the stored one must not be started */
+function assertPlanIsUsable(record: PlannedRecord): void {
+  assertRouterIsPlanned(record);
+  if (hasIncompatiblePlan(record.plan)) throw createIncompatibleNodesError(record.name);
 }
 
 /**
@@ -171,10 +179,9 @@ async function stopParts(
 ): Promise<void> {
   const { plan } = record;
   const parts = findParts(plan, part);
-  const wholeNodes = parts.flatMap(({ node, component }) => (component ? [] : node));
   await runStep(context.progress, `Stopping ${part ?? `the cluster '${plan.name}'`}`, async () => {
     await settleAll([
-      stopNodes(createNodeStopRun(context, runtime, record), wholeNodes),
+      stopNodes(createNodeStopRun(context, runtime, record), listWholeNodes(parts)),
       ...parts.map(async ({ node, component }) => {
         if (component) await runtime.stopService(plan, node, component);
       }),
@@ -184,8 +191,11 @@ async function stopParts(
 
 /** Fetches the units' state. The slow query for stopped services is only made for nodes that are started as a whole. */
 function inspectToStart({ record: { plan }, runtime }: OpenCluster, { part }: LifecycleOptions): Promise<UnitStatus[]> {
-  const servicesOn = findParts(plan, part).flatMap(({ node, component }) => (component ? [] : node));
-  return runtime.inspect(plan, { servicesOn });
+  return runtime.inspect(plan, { servicesOn: listWholeNodes(findParts(plan, part)) });
+}
+
+function listWholeNodes(parts: ReturnType<typeof findParts>): NodePlan[] {
+  return parts.flatMap(({ node, component }) => (component ? [] : node));
 }
 
 /**
@@ -213,7 +223,7 @@ async function startParts(
       only: components.length > 0 ? components : undefined,
     },
     async (limitedRuntime) => {
-      const wholeNodes = parts.flatMap(({ node, component }) => (component ? [] : [node]));
+      const wholeNodes = listWholeNodes(parts);
       await settleAll([
         runStartActions(limitedRuntime, plan, findStartActions(wholeNodes, statuses), { signal: context.signal }),
         ...parts.map(async ({ node, component }) => {

@@ -1,6 +1,7 @@
 // The one rule for running nodes of earlier releases. Nodes from before 0.13.0 are incompatible: `up`, `start` and
 // `restart` stop all nodes and start them again, and until then only the commands that show, stop or remove the cluster
-// work. Later nodes work together with this build, and restart one at a time.
+// work. Later nodes work together with this build, and restart one at a time. A plan without sidecars needs `up`, since
+// `start` and `restart` keep the stored plan.
 
 import type { HostRecord } from '#protocols/devcluster/control';
 import { adaptCommands } from '#support/command-lines';
@@ -13,6 +14,15 @@ export interface OtherProgram {
   age: 'incompatible' | 'older' | 'newer';
   /** Undefined for a node that doesn't report its build. */
   build?: Build | undefined;
+}
+
+/** The parts of a cluster's plan that show whether it has its sidecars. */
+interface StoredPlan {
+  nodes: readonly {
+    agentDir: string;
+    allocation: { dataDir: string };
+    units: readonly { sidecar?: unknown; services: readonly { component: string; container?: unknown }[] }[];
+  }[];
 }
 
 const oldestCompatibleMinor = 13;
@@ -48,16 +58,42 @@ export function mayRunIncompatibleNode(record: Stamped & { outdatedUnits?: reado
   return record.outdatedUnits !== undefined || compareProgram(record.writtenBy) !== undefined;
 }
 
+/**
+ * Releases up to 0.8.0 planned no sidecar for an upstream agent, so nothing would move its volumes to the trash, whichever
+ * programs run. An agent whose folder lies outside its node's data has none today either.
+ */
+export function hasIncompatiblePlan({ nodes }: StoredPlan): boolean {
+  return nodes.some(
+    ({ agentDir, allocation, units }) =>
+      agentDir.startsWith(`${allocation.dataDir}/`) &&
+      units.some(({ services }) =>
+        services.some(({ component, container }) => component === 'mesos-agent' && container),
+      ) &&
+      !units.some(({ sidecar }) => sidecar),
+  );
+}
+
 export function createIncompatibleNodesError(cluster: string): DevclusterError {
-  const message = `The nodes of '${cluster}' run a release from before 0.${oldestCompatibleMinor}.0, which this command can't use`;
-  return new DevclusterError('conflict', 'NODES_OUTDATED', message, {
-    hint: adaptCommands('Run `devcluster up`, which restarts the nodes with their apps, and keeps their data.'),
-  });
+  const message = `${describeIncompatibleNodes(cluster)}, so this command can't use them`;
+  return new DevclusterError('conflict', 'NODES_OUTDATED', message, { hint: suggestUp() });
+}
+
+export function suggestUp(): string {
+  return adaptCommands('Run `devcluster up`, which restarts the nodes with their apps, and keeps their data.');
+}
+
+export function describeIncompatibleNodes(cluster: string): string {
+  return `The nodes of '${cluster}' are from before 0.${oldestCompatibleMinor}.0`;
+}
+
+/** The first release's local nodes admitted every user. Only the missing stamp hints at it, which the second lacks too. */
+export function mayHaveOpenLocalNodes({ runtime, writtenBy }: Stamped & { runtime: string }): boolean {
+  return runtime === 'process' && !writtenBy;
 }
 
 /** Formats the warning that `status` shows for a node of another build. */
 export function describeOtherProgram({ age, build }: OtherProgram): string {
   const program = build ? adaptCommands`devcluster ${describeBuild(build)}` : 'an earlier devcluster';
   if (age === 'newer') return `it runs ${program}, which is newer than this one`;
-  return adaptCommands`it runs ${program}; \`devcluster up\` replaces it by ${describeBuild(thisBuild())}`;
+  return adaptCommands`it runs ${program}; \`devcluster up\` replaces it with ${describeBuild(thisBuild())}`;
 }

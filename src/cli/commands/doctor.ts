@@ -25,6 +25,7 @@ export async function run(context: Context<'doctor'>, unlisted: readonly string[
     root: toClusterContext(context).records.paths.root,
     trashBytes: () => measureTrash(context),
     findDaemonMismatch: () => findDaemonMismatch(toClusterContext(context), record),
+    cluster,
     plan,
     blocksNames: [config, cluster?.record.config].some((each) => each?.network.blocked?.length),
     config,

@@ -8,6 +8,7 @@ import { describeNameserverChange } from '#support/net/nameserver-change';
 import { loadExeca } from '#support/processes/load-execa';
 import { capitalize } from '#support/text/capitalize';
 import { describeContention } from '#support/time/cpu-contention';
+import { describeIncompatibleNodes, suggestUp } from '../../compatibility/node-programs.ts';
 import { applyDefaults } from '../../config/defaults.ts';
 import type { ClusterConfig } from '../../config/types.ts';
 import { findBindError } from '../../runtime/allocation/free-port.ts';
@@ -15,6 +16,7 @@ import { findNameserverChange } from '../../runtime/docker/network/resolvers.ts'
 import { canIdentifyPeers } from '../../runtime/process/access.ts';
 import { findPrograms } from '../../runtime/process/programs.ts';
 import type { ClusterPlan } from '../../topology/types.ts';
+import { hasIncompatibleNodes, type OpenCluster } from '../context.ts';
 import { type DaemonMismatch, describeMismatch } from '../daemon/mismatch.ts';
 import { describeBlockingGap, findBlockingGap } from '../dns/blocking-gap.ts';
 import { describeMissingUdp } from '../dns/udp-check.ts';
@@ -28,6 +30,7 @@ export interface DoctorInput extends Pick<DockerDoctorInput, 'findDockerNeed'> {
   /** Measures the cluster's trash. It is only called if the disk is full. */
   trashBytes?: () => Promise<number>;
   findDaemonMismatch?: () => Promise<DaemonMismatch | undefined>;
+  cluster?: OpenCluster | undefined;
   /** The plan of the user's cluster, if it exists. */
   plan?: ClusterPlan | undefined;
   /** Whether the cluster or its configuration has `network.blocked`. */
@@ -63,6 +66,7 @@ export async function runChecks(input: DoctorInput): Promise<DoctorCheck[]> {
     proxy: () => checkShellProxy(input),
     zookeeper: () => checkZooKeeper(input.env),
     'cluster-daemon': () => checkClusterDaemon(input),
+    'cluster-nodes': () => input.cluster && checkClusterNodes(input.cluster),
   };
   const own = Object.entries(checks).map(([name, check]) => runCheck(name, check));
   const made = await Promise.all([
@@ -91,6 +95,15 @@ async function runDockerChecks({ env, network = false, config, findDockerNeed }:
 async function checkClusterDaemon({ findDaemonMismatch }: DoctorInput): Promise<DoctorFinding | undefined> {
   const mismatch = await findDaemonMismatch?.();
   return mismatch && { state: 'warning', ...describeMismatch(mismatch) };
+}
+
+async function checkClusterNodes(cluster: OpenCluster): Promise<DoctorFinding | undefined> {
+  if (!(await hasIncompatibleNodes(cluster))) return undefined;
+  return {
+    state: 'warning',
+    title: `${describeIncompatibleNodes(cluster.record.name)}, and lack the later fixes for data and security`,
+    hint: suggestUp(),
+  };
 }
 
 async function checkStateFolder(root: string): Promise<DoctorFinding> {
@@ -155,7 +168,7 @@ function checkAccess(config: DoctorInput['config']): DoctorFinding {
       hint: 'Your configuration allows that, by network.share or by an address in network.publish.',
     };
   if (canIdentifyPeers())
-    return { state: 'ok', title: 'A cluster of local processes rejects requests from other users of this machine' };
+    return { state: 'ok', title: 'A new cluster of local processes rejects requests from other users of this machine' };
   return {
     state: 'note',
     title: 'Other users of this machine can run commands as you, through a cluster that runs as local processes',

@@ -1,7 +1,9 @@
 import type { Component } from '#protocols/devcluster/components';
 import { settleAll } from '#support/async/promises';
+import { mayRunIncompatibleNode } from '../../compatibility/node-programs.ts';
 import type { Runtime, UnitStatus } from '../../runtime/types.ts';
 import type { ClusterPlan, NodePlan, UnitPlan } from '../../topology/types.ts';
+import type { ClusterRecord } from '../state/record.ts';
 import { startUnits } from './start-units.ts';
 import { waitForZooKeeperFailover } from './zookeeper-failover.ts';
 
@@ -74,6 +76,21 @@ export async function resumeNodes(
     ),
     ...actionsAfterResume.filter(({ kind }) => kind === 'start-services'),
   ];
+}
+
+/**
+ * A paused local host can't report its build. So if it may be incompatible, a command that is about to resume it calls
+ * this before it inspects the nodes.
+ */
+export async function resumeUnknownHosts(
+  { record, runtime }: { record: ClusterRecord & { plan: ClusterPlan }; runtime: Runtime },
+  nodes: readonly NodePlan[],
+  signal: AbortSignal,
+): Promise<void> {
+  if (runtime.kind !== 'process' || !mayRunIncompatibleNode(record)) return;
+  const actions = findStartActions(nodes, await runtime.inspect(record.plan, { servicesOn: [] }));
+  const resumptions = actions.filter((action) => action.kind === 'resume');
+  await settleAll(resumptions.map((action) => endNodeFault(runtime, record.plan, action, signal)));
 }
 
 /** Carries out the actions. Paused and partitioned nodes come back first, since the others may need them. */

@@ -7,7 +7,7 @@ import { settleAll } from '#support/async/promises';
 import { DevclusterError, messageOf } from '#support/errors';
 import type { Progress } from '#support/logging/progress';
 import { runStep } from '#support/steps/run-steps';
-import { runsIncompatibleNode } from '../../compatibility/node-programs.ts';
+import { describeIncompatibleNodes, runsIncompatibleNode } from '../../compatibility/node-programs.ts';
 import type { Runtime, UnitStatus } from '../../runtime/types.ts';
 import { hasService, nodeOf } from '../../topology/services.ts';
 import type { ClusterPlan, NodePlan, UnitPlan } from '../../topology/types.ts';
@@ -149,9 +149,7 @@ async function leaveElections(runtime: Runtime, plan: ClusterPlan, nodes: readon
 export async function stopIfIncompatible(run: NodeStopRun, statuses: readonly UnitStatus[]): Promise<boolean> {
   const { plan, progress } = run;
   if (!runsIncompatibleNode(statuses)) return false;
-  progress.note(
-    `the nodes of '${plan.name}' run a devcluster that can't work together with this one, so all of them restart, with their apps`,
-  );
+  progress.note(`${describeIncompatibleNodes(plan.name)}, so all of them restart, with their apps`);
   await runStep(progress, `Stopping the cluster '${plan.name}'`, () => stopNodes(run, plan.nodes));
   return true;
 }

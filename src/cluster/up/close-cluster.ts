@@ -1,6 +1,8 @@
 // The step of `up` that closes an existing cluster to other users, as far as a new one would be closed. Docker can
 // neither take published ports from a container nor give it a gate's rights, so all containers are replaced.
 import { runStep } from '#support/steps/run-steps';
+import { mayHaveOpenLocalNodes } from '../../compatibility/node-programs.ts';
+import { canIdentifyPeers } from '../../runtime/process/access.ts';
 import { needsGate } from '../../topology/services.ts';
 import type { ClusterContext } from '../context.ts';
 import { removeKeepingData } from '../nodes/stop-nodes.ts';
@@ -17,6 +19,12 @@ export async function closeToOtherUsers(run: UpRun): Promise<ClusterRecord> {
   if (!allocation) return record;
   const gainsForwarder = await canGainForwarder(context, record);
   const gainsGate = gate && allocation.forwarded && previous?.plan?.nodes.some(needsGate);
+  // Local nodes check their users as soon as they run this build.
+  const gainsLocalCheck = previous && mayHaveOpenLocalNodes(previous) && canIdentifyPeers();
+  if ((gainsForwarder || gainsGate || gainsLocalCheck) && !record.config.network.share)
+    context.progress.note(
+      `The cluster '${record.name}' will reject other users of this machine, unless you set \`network.share: true\``,
+    );
   if (previous && (gainsForwarder || gainsGate)) {
     const remove = () => measureStop(run, () => removeKeepingData(context, previous));
     await runStep(context.progress, 'Stopping the apps, to restart the cluster with a check of its users', remove);

@@ -1,6 +1,8 @@
 // The first step of `up`: it checks the configuration against the stored record, and creates the record of a new cluster.
 
+import { chooseComponentEngine } from '../../components/image-sets.ts';
 import { newMarathonPrincipal } from '../../components/marathon.ts';
+import { resolveEngine } from '../../config/defaults.ts';
 import { isIsolated } from '../../config/isolation.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import type { ClusterConfig } from '../../config/types.ts';
@@ -21,6 +23,7 @@ import {
   NeedsRecreationError,
 } from './config-changes.ts';
 import { createEarlierLocalNodesError, hasEarlierLocalNodes } from './earlier-local-nodes.ts';
+import { createEarlierUpstreamNodesError, hasEarlierUpstreamNodes } from './earlier-upstream-nodes.ts';
 import { createProcessClusterError, keepIsolationWithoutRecord } from './isolation.ts';
 import { omitProxyPasswords } from './proxy-passwords.ts';
 import { findRemoteEngineError } from './remote-engine.ts';
@@ -111,7 +114,7 @@ async function createInitialRecord(
   loaded: LoadedConfig,
   dockerNeed: string | undefined,
 ): Promise<ClusterRecord> {
-  const desired = await followKeptData(context, config, kept);
+  const desired = await followKeptData(context, { ...loaded, config }, kept);
   const docker = await context.detectDocker(desired);
   const { runtime, engine, explanation } = chooseRuntimeAndEngine({ ...desired, dockerNeed }, docker);
   if (explanation) context.progress.note(explanation);
@@ -134,19 +137,32 @@ async function createInitialRecord(
 }
 
 /**
- * Kept data belongs to one runtime and engine. Without a record, only what local nodes have left tells the runtime.
+ * Kept data belongs to one runtime and engine. Without a record, only what the nodes have left tells which.
  * @throws DevclusterError CLUSTER_DIFFERS
  */
 async function followKeptData(
   context: ClusterContext,
-  config: ClusterConfig,
+  loaded: LoadedConfig,
   kept: ClusterRecord | undefined,
 ): Promise<ClusterConfig> {
+  const { config } = loaded;
   if (kept) return { ...config, runtime: kept.runtime, engine: kept.engine };
-  if (config.runtime === 'process' || !(await hasEarlierLocalNodes(context, config.name))) return config;
+  if (config.runtime === 'process') return config;
+  if (!(await hasEarlierLocalNodes(context, config.name))) return followUpstreamData(context, loaded);
   if (config.runtime === 'docker' || isIsolated(config)) throw createEarlierLocalNodesError(config);
   context.progress.note(`An earlier cluster '${config.name}' has left data that only local processes can use`);
   return { ...config, runtime: 'process' };
+}
+
+/** @throws DevclusterError CLUSTER_DIFFERS */
+async function followUpstreamData(context: ClusterContext, loaded: LoadedConfig): Promise<ClusterConfig> {
+  const { config } = loaded;
+  const hasUpstreamAgents = chooseComponentEngine(config, resolveEngine(config), 'mesos-agent') === 'mesos';
+  if (hasUpstreamAgents || !(await hasEarlierUpstreamNodes(context, loaded))) return config;
+  if (config.engine !== 'auto' || config.components['mesos-agent'].engine)
+    throw createEarlierUpstreamNodesError(config);
+  context.progress.note(`An earlier cluster '${config.name}' has left data that only the upstream programs can use`);
+  return { ...config, runtime: 'docker', engine: 'mesos' };
 }
 
 function needsNewAddresses(kept: ClusterRecord, { network }: ClusterConfig): boolean {

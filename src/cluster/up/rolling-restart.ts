@@ -50,9 +50,8 @@ export function findUnitsToRestart(
       // `age` is only set for a unit that runs another build of devcluster.
       const isUpToDate = !age && !changedUnitIds.includes(unit.id);
       if (age === 'newer' || isUpToDate) return [];
-      const reason = changedUnitIds.includes(unit.id)
-        ? 'its new configuration'
-        : adaptCommands`devcluster ${describeBuild(thisBuild())}`;
+      // A new build often plans a unit differently although the user has changed nothing.
+      const reason = age ? adaptCommands`devcluster ${describeBuild(thisBuild())}` : 'its new configuration';
       return [{ unit, title: `Restarting ${unit.id} with ${reason}` }];
     }),
   };

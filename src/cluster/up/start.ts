@@ -2,7 +2,7 @@
 
 import { trace } from '#support/logging/trace';
 import type { UnitStatus } from '../../runtime/types.ts';
-import { findStartActions, runStartActions, type StartAction } from '../nodes/start-actions.ts';
+import { findStartActions, resumeUnknownHosts, runStartActions, type StartAction } from '../nodes/start-actions.ts';
 import { createNodeStopRun, stopIfIncompatible, stopUnit } from '../nodes/stop-nodes.ts';
 import { analyzeStartup, collectStartupTimings, formatStartupReport } from '../readiness/startup-report.ts';
 import type { Leaders } from '../readiness/state.ts';
@@ -76,6 +76,7 @@ async function inspectAfterStoppingIncompatibleNodes(
 ): Promise<UnitStatus[]> {
   const { context, previous } = run;
   if (!previous?.plan) return [];
+  await resumeUnknownHosts({ record: { ...previous, plan: record.plan }, runtime }, record.plan.nodes, context.signal);
   const statuses = await runtime.inspect(record.plan);
   const stopRun = createNodeStopRun(context, runtime, { ...record, plan: previous.plan });
   startup.wereAllStopped = await measureStop(run, () => stopIfIncompatible(stopRun, statuses));

@@ -35,7 +35,11 @@ export async function hasDataWithoutRecord(
 ): Promise<boolean> {
   const files = valueOr(() => listFolderIfExists(context.records.paths.cluster(name).folder), undefined);
   if (!files || files.some((file) => !file.endsWith('.tmp'))) return true;
-  if (runtime !== 'docker') return false;
+  return runtime === 'docker' && hasDockerVolumes(context, name);
+}
+
+/** @throws if Docker fails to list its volumes */
+export async function hasDockerVolumes(context: ClusterContext, name: string): Promise<boolean> {
   const dockerClusters = await (await context.runtime('docker')).clusters().catch((error: unknown) => {
     // A daemon that forbids the listing can't run clusters, and `up` may still fall back to local processes.
     if (error instanceof DevclusterError && valueAt(error.details, ['status']) === 403) return [];

@@ -129,7 +129,8 @@ export function fakeRuntime(logText = 'the last words'): FakeRuntime {
             units.get(unit.id) === 'running' && servicesOn.some(({ name }) => name === node.name)
               ? [...(stopped.get(unit.id) ?? [])].map((component) => ({ component, reason: 'stopped on request' }))
               : [],
-          other: others.get(unit.id),
+          // A paused local host can't report its build.
+          other: units.get(unit.id) === 'paused' ? undefined : others.get(unit.id),
           partitioned: partitioned.has(node.name),
         })),
       ),

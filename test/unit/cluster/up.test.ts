@@ -8,6 +8,7 @@ import { noProgress } from '#support/logging/progress';
 import { credentialsOf } from '../../../src/cluster/access/credentials.ts';
 import { clusterEnvironment } from '../../../src/cluster/access/environment.ts';
 import { type ClusterContext, openCluster } from '../../../src/cluster/context.ts';
+import { runChecks } from '../../../src/cluster/doctor/doctor.ts';
 import { down, downAll } from '../../../src/cluster/down.ts';
 import { applyNodeFault, restart, start, stop } from '../../../src/cluster/lifecycle.ts';
 import { listClusters } from '../../../src/cluster/list.ts';
@@ -16,6 +17,7 @@ import { fetchClusterStatus } from '../../../src/cluster/status.ts';
 import { type UpOptions, up } from '../../../src/cluster/up.ts';
 import { type ConfigSources, loadConfig } from '../../../src/config/load.ts';
 import { openSecretStore } from '../../../src/features/secrets/cluster-secrets.ts';
+import { canIdentifyPeers } from '../../../src/runtime/process/access.ts';
 import { timeoutUnderTest } from '../../support/deadline.ts';
 import { reuseRsaKeys } from '../../support/reused-keys.ts';
 import { skipped } from '../../support/skipped.ts';
@@ -68,6 +70,22 @@ async function bringUp(flags: ConfigSources['flags'] = {}, options: Partial<UpOp
 
 const record = () => context.records.read('test');
 
+/** Makes the record look like one of the first release. */
+async function removeStamp(): Promise<void> {
+  const file = join(context.records.paths.cluster('test').folder, 'cluster.json');
+  await writeFile(file, JSON.stringify({ ...JSON.parse(await readFile(file, 'utf8')), writtenBy: undefined }));
+}
+
+/** Gives Docker the volume of a cluster without a record, whose agent's folder has these files. */
+function leaveAgentVolume(...files: string[]): void {
+  context.detectDocker = async () => ({ available: true, version: '28', traits: {}, images: new Set() }) as never;
+  runtime.found = [{ name: 'test', parts: '1 volume', hasVolumes: true }];
+  const agentFolder = { readFile: async (path: string) => (files.includes(path) ? Buffer.alloc(0) : undefined) };
+  runtime.readAgentVolumes = async (_cluster, read) => [await read('node-1', agentFolder as never)];
+}
+
+const slaveInfo = 'meta/slaves/latest/slave.info';
+
 describe('up', () => {
   it('starts local processes again for their data if the record is lost, although Docker runs', async () => {
     context.detectDocker = async () => ({ available: true, version: '28', traits: {}, images: new Set() }) as never;
@@ -85,6 +103,33 @@ describe('up', () => {
     await expect(bringUp({ runtime: 'docker' })).rejects.toMatchObject({
       code: 'CLUSTER_DIFFERS',
       hint: expect.stringMatching(/--runtime process.*down -c test --yes/s),
+    });
+    expect(await record()).toBeUndefined();
+  });
+
+  it.each([
+    ['mesos', [slaveInfo]],
+    ['embedded', [slaveInfo, 'meta/journal']],
+    ['embedded', []],
+  ])('takes the engine %s if the record is lost, and an agent has left %j', async (engine, files) => {
+    leaveAgentVolume(...files);
+    await bringUp({ nodes: 1 });
+    expect(await record()).toMatchObject({ runtime: 'docker', engine, config: { engine: 'auto' } });
+  });
+
+  it('keeps the embedded servers beside upstream agents that the configuration names', async () => {
+    leaveAgentVolume(slaveInfo);
+    const components = { 'mesos-master': { engine: 'mesos' }, 'mesos-agent': { engine: 'mesos' } };
+    await writeFile(join(folder, 'devcluster.yml'), JSON.stringify({ components }));
+    await bringUp({ nodes: 1 });
+    expect(await record()).toMatchObject({ engine: 'embedded' });
+  });
+
+  it('refuses the embedded servers while upstream agents without a record have left data', async () => {
+    leaveAgentVolume(slaveInfo);
+    await expect(bringUp({ engine: 'embedded' })).rejects.toMatchObject({
+      code: 'CLUSTER_DIFFERS',
+      hint: expect.stringMatching(/--engine mesos.*down -c test --yes/s),
     });
     expect(await record()).toBeUndefined();
   });
@@ -316,6 +361,58 @@ describe('up', () => {
       ]);
       expect(notes).toContainEqual(expect.stringContaining('all of them restart, with their apps'));
     }
+  });
+
+  it.each([
+    ['up', () => bringUp()],
+    ['start', () => start(context, 'test', { wait: false })],
+  ])('replaces a paused incompatible node in `%s`', async (_, command) => {
+    await bringUp();
+    await removeStamp();
+    runtime.units.set('node-3', 'paused');
+    runtime.others.set('node-3', { age: 'incompatible' });
+    await command();
+    expect(runtime.others.size).toBe(0);
+    expect(notes).toContain("The nodes of 'test' are from before 0.13.0, so all of them restart, with their apps");
+  });
+
+  it('leaves an unknown node paused when another one is started', async () => {
+    await bringUp();
+    await removeStamp();
+    runtime.units.set('node-3', 'paused');
+    await start(context, 'test', { part: 'node-1', wait: false });
+    expect(runtime.units.get('node-3')).toBe('paused');
+  });
+
+  it.skipIf(!canIdentifyPeers())("says once that it closes the first release's local nodes", async () => {
+    await bringUp();
+    await removeStamp();
+    await bringUp();
+    await bringUp();
+    expect(notes.filter((note) => note.includes('`network.share: true`'))).toHaveLength(1);
+  });
+
+  it('is named by `doctor` while an incompatible node runs', async () => {
+    await bringUp();
+    await removeStamp();
+    const findWarning = async () => {
+      const cluster = await openCluster(context, 'test', { allowsIncompatibleNodes: true });
+      const checks = await runChecks({ root: folder, env: { DOCKER_HOST: `unix://${folder}/none` }, cluster });
+      return checks.find(({ name }) => name === 'cluster-nodes');
+    };
+    expect(await findWarning()).toBeUndefined();
+    runtime.others.set('node-3', { age: 'incompatible' });
+    expect(await findWarning()).toMatchObject({ state: 'warning', hint: expect.stringContaining('`devcluster up`') });
+  });
+
+  it('names the version when it restarts an older node whose plan has changed too', async () => {
+    const { record } = await bringUp({ nodes: 1 });
+    await context.records.write({ ...record, outdatedUnits: ['node-1'] });
+    runtime.others.set('node-1', { age: 'older' });
+    const { progress, steps } = recordProgress();
+    context = { ...context, progress };
+    await bringUp({ nodes: 1 });
+    expect(steps).toEqual([expect.stringMatching(/^Restarting node-1 with devcluster \d/)]);
   });
 
   it('reports a change when it has restarted incompatible nodes', async () => {

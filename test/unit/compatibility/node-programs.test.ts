@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { thisBuild } from '#support/package/build-info';
 import {
   compareProgram,
+  hasIncompatiblePlan,
   mayRunIncompatibleNode,
   programOfHostRecord,
   runsIncompatibleNode,
@@ -38,6 +39,14 @@ it.each([
   ['failed', false],
 ])('an incompatible unit that is %s counts: %s', (state, counts) => {
   expect(runsIncompatibleNode([{ state, other: { age: 'incompatible' } }])).toBe(counts);
+});
+
+it.each([
+  ['/data/mesos-agent', true],
+  ['/elsewhere', false],
+])('an upstream agent in %s without a sidecar makes its plan incompatible: %j', (agentDir, isIncompatible) => {
+  const units = [{ services: [{ component: 'mesos-agent', container: {} }] }];
+  expect(hasIncompatiblePlan({ nodes: [{ agentDir, allocation: { dataDir: '/data' }, units }] })).toBe(isIncompatible);
 });
 
 it.each([

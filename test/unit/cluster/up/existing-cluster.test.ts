@@ -1,7 +1,8 @@
 // `up` gives an existing cluster what a new one with the same configuration would get.
 import { describe, expect, it } from 'vitest';
 import { noProgress } from '#support/logging/progress';
-import type { ClusterContext } from '../../../../src/cluster/context.ts';
+import { type ClusterContext, openCluster } from '../../../../src/cluster/context.ts';
+import { restart, start, stop } from '../../../../src/cluster/lifecycle.ts';
 import { createRecordStore, type PlannedRecord } from '../../../../src/cluster/state/record.ts';
 import { up } from '../../../../src/cluster/up.ts';
 import { loadConfig } from '../../../../src/config/load.ts';
@@ -19,6 +20,7 @@ async function createUpstreamCluster({ canForward = true, network = {} as RawCon
   const records = createRecordStore(env);
   const fake = fakeRuntime();
   const removals: boolean[] = [];
+  const notes: string[] = [];
   const runtime: Runtime = {
     ...fake,
     kind: 'docker',
@@ -40,7 +42,7 @@ async function createUpstreamCluster({ canForward = true, network = {} as RawCon
   const context: ClusterContext = {
     env: {},
     records: { ...records, write },
-    progress: noProgress,
+    progress: { ...noProgress, note: (text) => notes.push(text) },
     signal: new AbortController().signal,
     runtime: async () => runtime,
     detectDocker: async () => undefined,
@@ -49,7 +51,7 @@ async function createUpstreamCluster({ canForward = true, network = {} as RawCon
   const loaded = await loadConfig({ cwd, env: {}, flags: { runtime: 'docker', engine: 'mesos' } });
   const bringUp = () => up(context, { loaded, keepFailed: false, wait: false });
   const replan = (record: PlannedRecord) => write({ ...record, plan: makePlan(record) });
-  return { record: (await bringUp()).record, write, replan, bringUp, removals };
+  return { record: (await bringUp()).record, context, write, replan, bringUp, removals, notes };
 }
 
 describe.each(['up', 'stopped', 'kept'] as const)('a cluster in the phase %s', (phase) => {
@@ -57,7 +59,7 @@ describe.each(['up', 'stopped', 'kept'] as const)('a cluster in the phase %s', (
     ['has no gate', true],
     ['has published ports', false],
   ])('is closed once, with its data, if it %s', async (_, forwarded) => {
-    const { record, replan, bringUp, removals } = await createUpstreamCluster();
+    const { record, replan, bringUp, removals, notes } = await createUpstreamCluster();
     await replan({ ...record, phase, gate: undefined, allocation: { ...record.allocation, forwarded } });
     const closed = await bringUp();
     expect(closed.outcome).toBe(phase === 'kept' ? 'created' : 'changed');
@@ -65,6 +67,7 @@ describe.each(['up', 'stopped', 'kept'] as const)('a cluster in the phase %s', (
     expect(closed.record.plan.nodes.some(needsGate)).toBe(false);
     expect((await bringUp()).outcome).toBe('unchanged');
     expect(removals).toEqual(phase === 'kept' ? [] : [true]);
+    if (phase !== 'kept') expect(notes.filter((note) => note.includes('`network.share: true`'))).toHaveLength(1);
   });
 });
 
@@ -76,6 +79,26 @@ it.each([
   await replan({ ...record, gate: undefined });
   expect((await bringUp()).outcome).toBe('unchanged');
   expect(removals).toEqual([]);
+});
+
+it("doesn't say that it closes a shared cluster", async () => {
+  const { record, replan, bringUp, notes } = await createUpstreamCluster({ network: { share: true } });
+  await replan({ ...record, gate: undefined });
+  await bringUp();
+  expect(notes).not.toContainEqual(expect.stringContaining('network.share'));
+});
+
+it('refuses to start or use a plan without sidecars until `up` has added them', async () => {
+  const { record, context, write, bringUp } = await createUpstreamCluster();
+  const { name } = record;
+  await write(JSON.parse(JSON.stringify(record, (key, value) => (key === 'sidecar' ? undefined : value))));
+  await stop(context, name, { wait: false });
+  const error = { code: 'NODES_OUTDATED', hint: expect.stringContaining('`devcluster up`') };
+  await expect(start(context, name, { wait: false })).rejects.toMatchObject(error);
+  await expect(restart(context, name, { wait: false })).rejects.toMatchObject(error);
+  await expect(openCluster(context, name)).rejects.toMatchObject(error);
+  await bringUp();
+  await expect(restart(context, name, { wait: false })).resolves.toBeDefined();
 });
 
 it('takes the short ZooKeeper session from upstream masters', async () => {
