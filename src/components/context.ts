@@ -2,6 +2,7 @@
 import { posix } from 'node:path';
 import { type Component, componentTable, type PortName, portsOf, portTable } from '#protocols/devcluster/components';
 import { encodeServerSettings } from '#protocols/devcluster/server-settings';
+import type { OwnVolumeSettings } from '#protocols/docker/own-volumes';
 import { tagOf } from '#support/text/image-name';
 import { listEnabledComponents } from '../config/enabled-components.ts';
 import type { ClusterConfig, Engine, NodeConfig, RuntimeKind } from '../config/types.ts';
@@ -21,6 +22,8 @@ export interface ComponentContext {
   /** The engine of each component. */
   engines: Readonly<Record<Component, Engine>>;
   marathonPrincipal?: string | undefined;
+  /** Is set in a temporary cluster. */
+  ownVolumes?: OwnVolumeSettings | undefined;
 }
 
 /** Returns the engine of the cluster's components, or `mixed`. Components without an upstream program don't count. */

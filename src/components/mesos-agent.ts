@@ -154,7 +154,7 @@ const maxNameservers = 3;
  * the container that owns the node's network namespace.
  */
 function dockerVariables(context: ComponentContext): Record<string, string> {
-  const { config, node, nodeAllocation } = context;
+  const { config, node, nodeAllocation, ownVolumes } = context;
   const { dockerNetworks = [] } = config.network;
   return encodeServerSettings({
     cluster: config.name,
@@ -163,6 +163,7 @@ function dockerVariables(context: ComponentContext): Record<string, string> {
     nodeContainer: nodeContainerName(config.name, node.name),
     ...(dockerNetworks.length > 0 ? { overlayNetworks: dockerNetworks } : {}),
     ...(nodeAllocation.mountsSubpaths && { subpathVolumes: mapFoldersToVolumes(context) }),
+    ...(ownVolumes && { ownVolumes }),
   });
 }
 
@@ -224,6 +225,7 @@ function planUpstreamAgent(context: ComponentContext): {
           nameservers: context.config.components['mesos-dns'].leftOut ? [] : [own, ...others].slice(0, 2),
           taskSecretsDir: locateTaskSecrets(context.nodeAllocation),
           marathonUrls: listUpstreamMarathons(context),
+          hasOwnVolumes: context.ownVolumes !== undefined,
           isIsolated: isIsolated(context.config),
         }),
         mode: 0o755,

@@ -8,7 +8,7 @@ import type { NodeAllocation, ServicePlan } from './types.ts';
  * since its volumes would look empty to the sidecar.
  */
 export function planSidecar(
-  { config, allocation, nodeAllocation }: ComponentContext,
+  { config, allocation, nodeAllocation, ownVolumes }: ComponentContext,
   services: readonly ServicePlan[],
   workDir: string,
 ): SidecarSpec | undefined {
@@ -21,6 +21,7 @@ export function planSidecar(
     engineSocket,
     secretsDir: allocation.secretsDir,
     taskSecretsDir: locateTaskSecrets(nodeAllocation),
+    ...(ownVolumes && { ownVolumes }),
     budgets: { trash, trashDays },
   };
 }

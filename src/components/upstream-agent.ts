@@ -39,6 +39,8 @@ export interface AgentDockerValues {
   taskSecretsDir?: string;
   /** The instances of the upstream Marathon, whose tasks don't name their secrets. */
   marathonUrls?: readonly string[];
+  /** Whether the sidecar must replace a task's named volumes. */
+  hasOwnVolumes?: boolean;
   /** Only an isolated cluster's script checks the tasks' networks. Any change of another's would restart its tasks. */
   isIsolated?: boolean;
 }
@@ -56,6 +58,7 @@ export function renderAgentDockerScript(values: AgentDockerValues): string {
     ['node_host', `${nodeHostPaths.node} ${nodeHostPaths.host}`],
     ['secrets_label', secretsLabel],
     ['task_secrets', values.taskSecretsDir],
+    ['has_own_volumes', values.hasOwnVolumes ? '1' : ''],
     ['proxy_socket', engineProxySocket],
     ['apps_with_secrets', `${nodeFilesDirInContainers}/${nodeFiles.appsWithSecrets}`],
   ].map(([name, value = '']) => `${name}=${quoteShellWord(value)}`);

@@ -337,6 +337,11 @@ export interface Runtime {
   missingParts?(plan: ClusterPlan): Promise<MissingParts>;
   /** Whether tasks can have a folder of this machine as a volume; only for runtimes where they may not. */
   seesFolder?(plan: ClusterPlan, folder: string): Promise<boolean>;
+  /**
+   * Creates the volume that a temporary cluster has in place of a named one; only for runtimes that have such volumes.
+   * @internal
+   */
+  createOwnVolume?(cluster: string, name: string): Promise<void>;
   /** Whether tasks can join a network of this name; only for runtimes that have networks. */
   hasNetwork?(name: string): Promise<boolean>;
   /**

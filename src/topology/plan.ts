@@ -8,6 +8,7 @@ import {
 } from '#protocols/devcluster/components';
 import { locateAgentFolder } from '../components/agent-folder.ts';
 import { type ComponentContext, clusterEngine, publishedAddress } from '../components/context.ts';
+import { volumeName } from '../components/docker-names.ts';
 import { planGate } from '../components/gate.ts';
 import { chooseComponentEngine } from '../components/image-sets.ts';
 import { componentDefinitions } from '../components/index.ts';
@@ -28,11 +29,13 @@ export interface PlanInput {
   marathonPrincipal?: string | undefined;
   /** Is set if the upstream programs get a gate. */
   gate?: { sudoUid?: number | undefined } | undefined;
+  /** Whether the cluster has its own Docker volumes in place of the named ones of its apps. */
+  isTemporary?: boolean;
 }
 
 /** Plans everything that will run. Pure: the same input gives the same plan. */
 export function makePlan(input: PlanInput): ClusterPlan {
-  const { config, allocation, runtime, engine, marathonPrincipal, gate } = input;
+  const { config, allocation, runtime, engine, marathonPrincipal, gate, isTemporary } = input;
   const nodeAllocations = new Map(allocation.nodes.map((nodeAllocation) => [nodeAllocation.name, nodeAllocation]));
   const allocationOf = (node: NodeConfig): NodeAllocation => {
     const nodeAllocation = nodeAllocations.get(node.name);
@@ -55,6 +58,7 @@ export function makePlan(input: PlanInput): ClusterPlan {
       engine: engines[component],
       engines,
       marathonPrincipal,
+      ownVolumes: isTemporary ? { cluster: config.name, nodeVolume: volumeName(config.name, node.name) } : undefined,
     });
     const services = componentsOf(node, listEnabledComponents(config)).map((component) =>
       componentDefinitions[component].plan(contextOf(component)),

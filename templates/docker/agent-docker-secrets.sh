@@ -84,7 +84,7 @@ call_sidecar() {
 }
 
 # Creates the container through the sidecar, which gets ten seconds in case it is restarting.
-create_with_secrets() {
+create_through_sidecar() {
   for _ in 1 2 3 4 5 6 7 8 9 10; do
     if call_sidecar version >/dev/null 2>&1; then
       call_sidecar create "$@"
@@ -92,6 +92,6 @@ create_with_secrets() {
     fi
     run_tool sleep 1
   done
-  say "the task can't get its secrets, since the sidecar of $node is down; \`devcluster up\` starts it"
+  say "the task can't get its secrets or volumes, since the sidecar of $node is down; \`devcluster up\` starts it"
   return 1
 }

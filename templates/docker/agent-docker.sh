@@ -145,6 +145,7 @@ app_id=
 app_version=
 secrets=
 has_secrets_label=
+needs_sidecar=
 key=
 more=
 for word in "$@"; do
@@ -168,6 +169,9 @@ for word in "$@"; do
     e:MARATHON_APP_ID=*) app_id=${value#*=} ;;
     e:MARATHON_APP_VERSION=*) app_version=${value#*=} ;;
     "label:$secrets_label="*) secrets=${value#*=} has_secrets_label=1 ;;
+    v:/* | volume:/*) ;;
+    # In a temporary cluster, the sidecar replaces named volumes by the cluster's own.
+    v:*:* | volume:*:* | mount:*) needs_sidecar=$has_own_volumes ;;
   esac
 done
 
@@ -179,6 +183,7 @@ if [ -n "$marathons" ] && [ -z "$has_secrets_label" ]; then
   secrets=$(look_up_secrets "$app_id" "$app_version") || exit 125
   if [ -n "$secrets" ]; then set -- --label "$secrets_label=$secrets" "$@"; fi
 fi
+if [ -n "$secrets" ]; then needs_sidecar=1; fi
 
 case $mode in
   host) joins="container:$holder" ;;
@@ -209,7 +214,7 @@ is_left_out() {
       return 0
       ;;
     # Of `docker run` alone.
-    detach | detach-keys | sig-proxy) [ "$kind" = foreign ] || [ -n "$secrets" ] ;;
+    detach | detach-keys | sig-proxy) [ "$kind" = foreign ] || [ -n "$needs_sidecar" ] ;;
     *) return 1 ;;
   esac
 }
@@ -320,8 +325,8 @@ case $kind in
 esac
 
 container=
-if [ -n "$secrets" ]; then
-  container=$(create_with_secrets "$@") || exit 125
+if [ -n "$needs_sidecar" ]; then
+  container=$(create_through_sidecar "$@") || exit 125
 elif [ "$kind" = foreign ]; then
   container=$("$real" create "$@") || exit
 fi

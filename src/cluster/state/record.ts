@@ -89,6 +89,11 @@ export interface ClusterRecord extends Stamped {
   readyInSeconds?: number;
 }
 
+/** Whether `run` or the library has created the cluster, even if it was then kept after a failed test. */
+export function isTemporary({ owner, wasTemporary }: Pick<ClusterRecord, 'owner' | 'wasTemporary'>): boolean {
+  return Boolean(owner ?? wasTemporary);
+}
+
 /** For each node, the flags with which its agent has registered, as far as they decide whether it can recover. */
 export type RegisteredAgents = Readonly<Record<string, Readonly<Record<string, string>>>>;
 

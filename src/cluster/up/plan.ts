@@ -7,7 +7,7 @@ import type { OpenCluster } from '../context.ts';
 import { createListing, listFound } from '../data/listing.ts';
 import { listDataIds, mayGetFiles } from '../data/stored-data.ts';
 import { createNodeStopRun, stopNodes } from '../nodes/stop-nodes.ts';
-import type { PlannedRecord } from '../state/record.ts';
+import { isTemporary, type PlannedRecord } from '../state/record.ts';
 import type { AllocatedCluster } from './allocate.ts';
 import { comparePlans, type PlanChanges } from './config-changes.ts';
 import { measureStop, type UpRun } from './run.ts';
@@ -21,7 +21,7 @@ export interface PlannedCluster extends OpenCluster {
 
 /** Makes the new plan. Units that an interrupted `up` didn't get to restart stay outdated. */
 export function planCluster({ previous }: UpRun, { record, runtime }: AllocatedCluster): PlannedCluster {
-  const plan = makePlan(record);
+  const plan = makePlan({ ...record, isTemporary: isTemporary(record) });
   const changes = comparePlans(previous?.plan, plan);
   const outdatedUnits = [...new Set([...(previous?.outdatedUnits ?? []), ...changes.changedUnits])];
   // What a returning node held when it left is soon out of date.

@@ -41,6 +41,11 @@ export function listContainerPaths(definition: RawDefinition): string[] {
   ].filter((path): path is string => typeof path === 'string' && path.startsWith('/'));
 }
 
+/** Whether a mount names a Docker volume, of which a temporary cluster has its own. */
+export function isNamedVolume({ kind, source }: MountSource): boolean {
+  return kind === 'dockerVolume' && !source.startsWith(containerPrefix);
+}
+
 /** Whether two mounts have files in common: they are the same volume, or one path contains the other. */
 export function haveCommonFiles(a: MountSource, b: MountSource): boolean {
   if (a.kind !== b.kind) return false;

@@ -25,6 +25,7 @@ import {
 } from './internal/batch-steps.ts';
 import { createEnclosingGroups } from './internal/create-groups.ts';
 import { warnOfUnmountedVolumes } from './internal/image-volumes.ts';
+import { createOwnVolumes } from './internal/own-volumes.ts';
 import { runBatches, suggestParallel } from './internal/run-batches.ts';
 import { watchVips } from './moved-vips.ts';
 import { recordPatchedFields } from './patched-fields.ts';
@@ -140,6 +141,7 @@ export async function beginDeployments(
 ): Promise<() => Promise<void>> {
   if (destination.cluster) await finishInterruptedSnapshot(context, destination.cluster);
   await createEnclosingGroups(destination, definitions);
+  await createOwnVolumes(destination, definitions);
   await noteEarlierData(context, destination, definitions);
   await recordPatchedFields(context, destination, definitions);
   const warnOfMovedVips = await watchVips(context, destination);

@@ -6,12 +6,19 @@ import { folderContains } from '#support/files/links';
 import { fallBackTo } from '#support/ignored-errors';
 import { fetchDeployedDefinitions } from '../../clients/workloads.ts';
 import { createClusterClients } from '../../cluster/access/clients.ts';
-import { type ClusterRecord, createRecordStore, isPlanned, type RecordStore } from '../../cluster/state/record.ts';
+import {
+  type ClusterRecord,
+  createRecordStore,
+  isPlanned,
+  isTemporary,
+  type RecordStore,
+} from '../../cluster/state/record.ts';
 import type { OperationContext } from '../context.ts';
 import { allApps, type Definitions } from '../definitions/definition.ts';
 import {
   describeMount,
   haveCommonFiles,
+  isNamedVolume,
   listMounts,
   listWritableMounts,
   type MountSource,
@@ -26,12 +33,13 @@ const timeoutMs = 3_000;
 
 export async function warnOfSharedMounts(
   { env, progress }: OperationContext,
-  { name: ownName, worktree }: Pick<ClusterRecord, 'name' | 'worktree'>,
+  record: ClusterRecord,
   definitions: readonly Definitions[],
 ): Promise<void> {
+  const { name: ownName, worktree } = record;
   const writableMounts = definitions
     .flatMap(allApps)
-    .flatMap(({ id, definition }) => listWritableMounts(definition).map((mount) => ({ ...mount, app: id })));
+    .flatMap(({ id, definition }) => selectShared(record, id, listWritableMounts(definition)));
   if (writableMounts.length === 0) return;
   const records = createRecordStore(env);
   const compareWith = async (name: string) => {
@@ -48,9 +56,12 @@ async function fetchMounts(records: RecordStore, name: string): Promise<AppMount
   const record = await records.read(name);
   if (!isPlanned(record) || record.phase !== 'up') return [];
   const deployed = await fetchDeployedDefinitions(createClusterClients(record.plan, timeoutMs).marathon);
-  return [...deployed].flatMap(([app, definition]) =>
-    listMounts({ ...definition }).map((mount) => ({ ...mount, app })),
-  );
+  return [...deployed].flatMap(([app, definition]) => selectShared(record, app, listMounts({ ...definition })));
+}
+
+/** A temporary cluster doesn't share the named volumes that it writes to. */
+function selectShared(record: ClusterRecord, app: string, mounts: readonly MountSource[]): AppMount[] {
+  return mounts.filter((mount) => !(isTemporary(record) && isNamedVolume(mount))).map((mount) => ({ ...mount, app }));
 }
 
 /** A mount of the main checkout also contains the worktrees inside it, but its app doesn't use their files. */

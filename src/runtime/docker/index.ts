@@ -1,5 +1,6 @@
 import { availableParallelism } from 'node:os';
 import type Docker from 'dockerode';
+import { describeOwnVolume } from '#protocols/docker/own-volumes';
 import { settleAll } from '#support/async/promises';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
@@ -83,6 +84,11 @@ export function createDockerRuntime(options: RuntimeOptions): Runtime {
     },
     missingParts: (plan) => engine.with((docker) => findMissingParts(docker, plan)),
     seesFolder: (plan, folder) => engine.with((docker) => canMountFolder(docker, plan, folder)),
+    async createOwnVolume(cluster, name) {
+      await engine.with((docker) =>
+        docker.createVolume(describeOwnVolume(cluster, paths.cluster(cluster).folder, name)),
+      );
+    },
     hasNetwork: (name) => engine.with(async (docker) => (await findNetworks(docker, name)).length > 0),
     sidecarConnections: createSidecarConnections(engine),
     samplesImage: () => embeddedImage(runtimeState),

@@ -26,11 +26,7 @@ export async function removeFromDocker(docker: Docker, cluster: string, options:
   const { plan, folder, confirm = async () => true } = options;
   const filters = { label: [`${labels.cluster}=${cluster}`] };
   const isOurs = (each: { folder: string | undefined }) => each.folder === undefined || each.folder === folder;
-  const [all, networks, volumes] = await Promise.all([
-    listClusterContainers(docker, cluster),
-    docker.listNetworks({ filters }),
-    options.keepData ? undefined : docker.listVolumes({ filters }),
-  ]);
+  const [all, networks] = await Promise.all([listClusterContainers(docker, cluster), docker.listNetworks({ filters })]);
   if (!(await confirm())) return false;
   const hasForeignNamesake = all.some((each) => !isOurs(each));
   // Tasks have no folder label; they belong to the cluster with the nodes.
@@ -40,9 +36,10 @@ export async function removeFromDocker(docker: Docker, cluster: string, options:
   if (plan && !hasForeignNamesake)
     for (const node of plan.nodes) await migrateAgentFolder(openAgentStorage(docker, { plan, folder }, node));
   await forEachContainer(docker, ownContainers, removeContainer);
-  // An agent may have started further containers while its node was being removed.
+  // An agent may have started further containers, and created their volumes, while its node was being removed.
   const lateContainers =
     ownContainers.length === 0 || hasForeignNamesake ? [] : await listClusterContainers(docker, cluster);
+  const volumes = options.keepData ? undefined : await docker.listVolumes({ filters });
   if (!(await confirm())) return false;
   await forEachContainer(docker, lateContainers, removeContainer);
   await releaseNamedNetworks(docker, { cluster, folder });

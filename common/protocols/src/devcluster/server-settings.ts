@@ -1,3 +1,4 @@
+import type { OwnVolumeSettings } from '../docker/own-volumes.ts';
 import type { Budgets } from './budgets.ts';
 import type { ExtraNames } from './extra-names.ts';
 
@@ -53,6 +54,8 @@ export interface ServerSettings {
   nodeContainer: string;
   /** Maps the node's folders to their Docker volumes, if tasks mount subpaths of those volumes instead of the folders' paths. */
   subpathVolumes: Readonly<Record<string, string>>;
+  /** Is set in a temporary cluster, whose tasks get its own Docker volumes in place of named ones. */
+  ownVolumes: OwnVolumeSettings;
   /** The host ports that Marathon gives only to apps that name them. Upstream may give them to any app. */
   fixedPorts: readonly number[] | undefined;
   /** Whether Marathon names a Docker task's secrets in a label, as upstream agents need it; see task-secrets.ts. */
@@ -87,6 +90,7 @@ const variables: { readonly [S in keyof ServerSettings]: readonly [string, (text
   network: ['DEVCLUSTER_NETWORK', String],
   nodeContainer: ['DEVCLUSTER_NODE_CONTAINER', String],
   subpathVolumes: ['DEVCLUSTER_SUBPATH_VOLUMES', JSON.parse],
+  ownVolumes: ['DEVCLUSTER_OWN_VOLUMES', JSON.parse],
   fixedPorts: ['DEVCLUSTER_FIXED_PORTS', (text) => splitWords(text).map(Number)],
   labelsSecrets: ['DEVCLUSTER_LABELS_SECRETS', (text) => text === 'true'],
   isStrict: ['DEVCLUSTER_STRICT_MARATHON', (text) => text === 'true'],

@@ -4,6 +4,7 @@
  *
  * Commands reach its unix socket through Docker's `exec`, so only those who control the engine can read the data.
  */
+import type { OwnVolumeSettings } from '../docker/own-volumes.ts';
 
 export const sidecarSocket = '/run/devcluster/sidecar.sock';
 
@@ -26,5 +27,7 @@ export interface SidecarSpec {
   secretsDir: string | undefined;
   /** A private folder in the node's volume, with the tasks' secret files and the socket for the docker wrapper. */
   taskSecretsDir: string;
+  /** Is set in a temporary cluster. */
+  ownVolumes?: OwnVolumeSettings;
   budgets: { trash: number; trashDays: number };
 }

@@ -1,12 +1,14 @@
 /**
  * Serves the part of Docker's API that `docker create` uses, and adds a task's secrets to the request on its way to the
  * engine. So no value passes the docker command, and no route returns one. See #protocols/devcluster/task-secrets.
+ * In a temporary cluster, it also replaces named volumes by the cluster's own.
  */
 import { chmod, open, rm } from 'node:fs/promises';
 import { posix } from 'node:path';
 import { readVariables } from '#mesos/agent/tasks/environment';
 import { createSecretResolver } from '#mesos/agent/tasks/secrets';
 import { engineProxySocket, secretsLabel, type TaskSecrets } from '#protocols/devcluster/task-secrets';
+import { useOwnVolumes, type VolumeFields } from '#protocols/docker/own-volumes';
 import { formatDockerEnv } from '#protocols/docker/request';
 import { messageOf } from '#support/errors';
 import { httpCall } from '#support/http/client';
@@ -17,7 +19,7 @@ import type { Sidecar } from './sidecar.ts';
 interface CreateRequest {
   Env?: string[] | null;
   Labels?: Record<string, string> | null;
-  HostConfig?: { Mounts?: object[] | null };
+  HostConfig?: VolumeFields;
 }
 
 /** Listens on a socket in the node's volume, which only root can reach. The sidecar's scope closes it. */
@@ -66,17 +68,20 @@ async function createContainer(sidecar: Sidecar, secretFiles: SecretFiles, reque
   const contents = await Promise.all(files.map(({ secret }) => resolve({ name: secret })));
   const env = container.Env ?? [];
   const sandbox = env.find((entry) => entry.startsWith('MESOS_SANDBOX='))?.replace('MESOS_SANDBOX=', '') ?? '';
+  const { ownVolumes } = sidecar.spec;
+  const { HostConfig: declared = {} } = container;
+  const hostConfig = ownVolumes ? await useOwnVolumes(sidecar.engine, ownVolumes, declared) : declared;
   return withSecretFiles(secretFiles, contents, (sources) => {
     const mounts = files.map(({ path }, i) => ({
-      Type: 'bind',
-      Source: sources[i],
+      Type: 'bind' as const,
+      Source: sources[i]!,
       Target: posix.resolve('/', sandbox, path),
       ReadOnly: true,
     }));
     return forwardRequest(sidecar, request, {
       ...container,
       Env: [...env.filter((entry) => !Object.hasOwn(values, entry.split('=')[0]!)), ...formatDockerEnv(values)],
-      HostConfig: { ...container.HostConfig, Mounts: [...(container.HostConfig?.Mounts ?? []), ...mounts] },
+      HostConfig: { ...hostConfig, Mounts: [...(hostConfig.Mounts ?? []), ...mounts] },
     });
   });
 }

@@ -15,13 +15,16 @@ import type { DockerTools } from './tools.ts';
 export async function createTaskContainer(
   docker: DockerTools,
   containerId: string,
-  { request: requestWithBinds, network }: Pick<TaskContainer, 'request' | 'network'>,
+  { request: declared, network }: Pick<TaskContainer, 'request' | 'network'>,
   signal: AbortSignal,
 ): Promise<string> {
   const { engine, flags, nameOf } = docker;
-  const { subpathVolumes } = docker.placement;
+  const { subpathVolumes, ownVolumes } = docker.placement;
   await assertNoWayOut(docker, network, signal);
   const name = nameOf(containerId);
+  const requestWithBinds = ownVolumes
+    ? await retryWhileEngineDown(() => engine.useOwnVolumes(declared, ownVolumes), signal, flags.launchTimeoutMs)
+    : declared;
   const request = subpathVolumes ? await useSubpathMounts(requestWithBinds, subpathVolumes) : requestWithBinds;
   let tries = 0;
   const create = async () => {

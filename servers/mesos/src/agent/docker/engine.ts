@@ -13,6 +13,7 @@ import {
   streamFromEngine,
 } from '#protocols/docker/engine';
 import { type ContainerProcesses, psArguments } from '#protocols/docker/network';
+import { type OwnVolumeSettings, useOwnVolumes } from '#protocols/docker/own-volumes';
 import type { ContainerRequest, HostConfig } from '#protocols/docker/request';
 import { splitImageName } from '#support/text/image-name';
 import { parseJsonLines } from '#support/text/json-lines';
@@ -94,6 +95,8 @@ export interface AgentDockerClient {
   pull(image: string, auth: RegistryAuth | undefined, signal: AbortSignal): Promise<void>;
   /** @returns the new container's id */
   create(name: string, request: ContainerRequest): Promise<string>;
+  /** Creates the volumes that a temporary cluster has in place of named ones. @returns the request with those volumes */
+  useOwnVolumes(request: ContainerRequest, settings: OwnVolumeSettings): Promise<ContainerRequest>;
   /** @param network its name or id @returns undefined when it doesn't exist */
   findNetwork(network: string): Promise<NetworkInspect | undefined>;
   connect(network: string, container: string): Promise<void>;
@@ -171,6 +174,10 @@ export function createAgentDockerClient(socketPath: string): AgentDockerClient {
         : undefined;
       return (await callEngine<{ Id: string }>(engine, 'POST', path, { json, apiVersion }))?.Id ?? name;
     },
+    useOwnVolumes: async (request, settings) => ({
+      ...request,
+      HostConfig: await useOwnVolumes(engine, settings, request.HostConfig),
+    }),
     findNetwork: (network) =>
       callEngine<NetworkInspect>(engine, 'GET', `/networks/${encodeURIComponent(network)}`).catch(ignoreNotFound),
     async connect(network, container) {

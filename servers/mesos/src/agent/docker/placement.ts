@@ -4,6 +4,6 @@ import type { ServerSettings } from '#protocols/devcluster/server-settings';
 export type NodePlacement = Partial<
   Pick<
     ServerSettings,
-    'cluster' | 'node' | 'network' | 'nodeContainer' | 'overlayNetworks' | 'subpathVolumes' | 'routerUrl'
+    'cluster' | 'node' | 'network' | 'nodeContainer' | 'overlayNetworks' | 'subpathVolumes' | 'ownVolumes' | 'routerUrl'
   >
 >;
