@@ -152,8 +152,9 @@ function createContext(io: CliIo, request: CommandRequest, renderer: Renderer): 
   };
 }
 
-function needsOwnerCheck({ command, arguments: { action } }: CommandRequest): boolean {
-  return !command.defersOwnerWarning && appliesToAction(command.actsOnCluster, action);
+function needsOwnerCheck({ command, arguments: { action }, options }: CommandRequest): boolean {
+  const onlyReads = options.dryRun === true || options.print === true;
+  return !onlyReads && !command.defersOwnerWarning && appliesToAction(command.actsOnCluster, action);
 }
 
 function wouldStartTasks({ command, arguments: { action }, options }: CommandRequest): boolean {

@@ -5,41 +5,24 @@ import { mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect } from 'vitest';
 import { openSecretStore } from '../../src/features/secrets/cluster-secrets.ts';
-import { enterForeground } from '../unit/cli/stubbed-cluster.ts';
 import { it } from './fixture.ts';
-import { interruptCommands, runInProcess } from './in-process.ts';
 import { bin, type Workspace } from './workspace.ts';
 
 const up = ['up', '--nodes', '1', '--only', 'zookeeper'];
 
-it("lets Ctrl-C stop the commands that DEVCLUSTER_NAME leads to another project's cluster", async ({ workspace }) => {
-  const { cluster, environment } = workspace;
-  await writeFile(join(workspace.folder, 'devcluster.yml'), `name: ${cluster}`);
+it("refuses the commands that DEVCLUSTER_NAME leads to another repository's cluster", async ({ workspace }) => {
+  await writeFile(join(workspace.folder, 'devcluster.yml'), `name: ${workspace.cluster}`);
   await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json();
   const folder = join(workspace.folder, 'shop');
-  const write = (name: string, content: object) => writeFile(join(folder, name), JSON.stringify(content));
-  const config = { name: 'shop', apps: ['db.json', 'web.json'], prepare: [{ app: '/web', run: 'true' }] };
   await mkdir(folder);
-  await write('devcluster.yml', config);
-  for (const id of ['db', 'web']) await write(`${id}.json`, { id, cmd: 'sleep 1000', instances: 0 });
-  enterForeground();
-  const offer = "To use this project's cluster, press Ctrl-C within 5 seconds and unset DEVCLUSTER_NAME";
-  // The interrupt comes in the moment of the offer, so the countdown can't end first.
-  const onOutput = (text: string) => void (text.includes(offer) && interruptCommands(folder));
-  const run = (line: string) => runInProcess({ folder, environment, onOutput }, line.split(' '));
+  await writeFile(join(folder, 'devcluster.yml'), '{ name: shop, apps: [db.json] }');
+  await writeFile(join(folder, 'db.json'), JSON.stringify({ id: 'db', cmd: 'sleep 1000', instances: 0 }));
+  const run = (line: string) => workspace.with({ folder }).spawn(...line.split(' '));
 
-  const warning = `warning: DEVCLUSTER_NAME selects '${cluster}', not 'shop' of the configuration file. '${cluster}' belongs to the project in ${workspace.folder}\n`;
-  const interrupted = { code: 130, stderr: expect.stringContaining(warning) };
-  for (const line of ['up', 'onboard', 'down', 'deploy', 'deploy --watch'])
-    expect(await run(line), line).toMatchObject(interrupted);
-  expect(await workspace.run('apps', '--json').json()).toEqual([]);
-  // `deploy` only waits if a job is due.
-  for (const line of ['deploy --yes', 'deploy']) expect((await run(line)).code, line).toBe(0);
-  expect(await run('deploy --prepare')).toMatchObject(interrupted);
-  await write('devcluster.yml', { ...config, name: undefined });
-  expect((await run('deploy --prepare')).code).toBe(130);
-  await write('devcluster.yml', config);
-  expect(await run('down --quiet')).toMatchObject({ code: 0, stderr: warning });
+  for (const line of ['up', 'onboard --yes', 'deploy', 'deploy --watch', 'run --attach -- true'])
+    expect(await run(line), line).toMatchObject({ code: 6, stderr: expect.stringContaining('unset DEVCLUSTER_NAME') });
+  expect(await run('apps --json').json()).toEqual([]);
+  expect((await run(`deploy -c ${workspace.cluster}`)).code).toBe(0);
 });
 
 describe('a second clone', () => {

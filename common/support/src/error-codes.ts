@@ -49,6 +49,8 @@ export const errorCodes = {
     NO_SUCH_SERVICE: 'The node has no such service.',
     NOT_IN_CLUSTER: 'The command needs a component that this cluster was created without.',
     CLUSTER_EXISTS: 'A temporary cluster was to get the name of a cluster that already exists.',
+    OTHER_PROJECT:
+      "`DEVCLUSTER_NAME` hides the file's `name`, and selects another repository's cluster. Unset it, or use `-c`.",
     CLUSTER_DIFFERS:
       "The configuration asks for a change that the existing cluster can't make without losing its data.",
     ISOLATION_DIFFERS: "The file's `network.allowed` isn't in force in the cluster, so no task is started. Run `up`.",

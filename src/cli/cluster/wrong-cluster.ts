@@ -1,13 +1,15 @@
-/** Tells the user whose cluster a command is about to change, if that may not be the one that the user means. */
+/** Warns or refuses before a command changes a cluster that may not be the one that the user means. */
 
 import { basename } from 'node:path';
+import { DevclusterError } from '#support/errors';
 import { fallBackTo } from '#support/ignored-errors';
 import { findOwnerFolder, findRemovedOwner, listOtherProjects } from '../../cluster/state/checkouts.ts';
-import type { ClusterRecord } from '../../cluster/state/record.ts';
+import { type ClusterRecord, isTemporary } from '../../cluster/state/record.ts';
 import type { Scope } from '../../config/scope.ts';
+import { isSameRepository } from '../../features/checkout/same-repository.ts';
 import type { CommandContext, CommandSpec } from '../table/spec.ts';
 import { resolveScope } from './configuration.ts';
-import { shouldWaitForCtrlC, waitForCtrlC } from './countdown.ts';
+import { waitForCtrlC } from './countdown.ts';
 import { readRecordIfIntact } from './open-cluster.ts';
 
 /** A cluster that may not be the one that the user means. */
@@ -55,18 +57,35 @@ export async function isScriptedInSecondClone(context: CommandContext, record: C
   return isSameProject(projectFolder, ownerFolder);
 }
 
-/** Warns before a command changes the cluster of another project, or of a removed worktree. @returns the conflict, if any */
+/**
+ * Warns before a command changes the cluster of another project, or of a removed worktree.
+ * @returns the conflict, if any
+ * @throws DevclusterError conflict if DEVCLUSTER_NAME leads from the project's own cluster to that of another repository
+ */
 export function warnOfOtherProject(
   context: CommandContext,
   scope: Scope,
   record: ClusterRecord | undefined,
 ): NameConflict | undefined {
+  if (record) assertSameRepository(scope, record);
   warnOfRemovedOwner(context, scope, record);
   if (record && scope.file === undefined) warnInOtherRepository(context, scope, record);
   const conflict = findNameConflict(scope, record);
   if (!conflict?.isOfOtherProject) return undefined;
   context.progress.warn(conflict.warning);
   return conflict;
+}
+
+/** `run` and the library set the variable on purpose, so a temporary cluster may be used from any folder. */
+function assertSameRepository({ cluster, hiddenName, projectFolder }: Scope, record: ClusterRecord): void {
+  if (!hiddenName || !projectFolder || isTemporary(record)) return;
+  const ownerFolder = findOwnerFolder(record);
+  if (!ownerFolder || ownerFolder === projectFolder || isSameRepository(projectFolder, ownerFolder)) return;
+  const message = `DEVCLUSTER_NAME selects '${cluster}', which belongs to the project in ${ownerFolder}`;
+  throw new DevclusterError('conflict', 'OTHER_PROJECT', message, {
+    hint: `Run \`unset DEVCLUSTER_NAME\` to use this project's cluster '${hiddenName}', or add \`-c ${cluster}\` to change '${cluster}'.`,
+    details: { cluster },
+  });
 }
 
 /** A repository without a configuration file is a project too, and has the default name. */
@@ -107,26 +126,6 @@ export async function announceCluster(context: CommandContext): Promise<void> {
   context.progress.note(`Using the cluster '${scope.cluster}'${owners}.${advice}`);
 }
 
-export function waitBeforeChangingOtherProject(
-  context: CommandContext,
-  { remedy }: NameConflict,
-  interruptMessage?: string,
-): Promise<void> {
-  return waitForCtrlC(context, "use this project's cluster", remedy, { interruptMessage });
-}
-
-/**
- * Returns a function that counts down once, if DEVCLUSTER_NAME would lead this project's jobs to another project's data.
- * Checkouts with the same name share their cluster every day, so they only get the warning.
- */
-export function createJobCountdown(context: CommandContext, record: ClusterRecord): (() => Promise<void>) | undefined {
-  const { scope } = context;
-  const conflict = scope?.hiddenName || scope?.isDefaultNameHidden ? findNameConflict(scope, record) : undefined;
-  if (!conflict?.isOfOtherProject || !shouldWaitForCtrlC(context)) return undefined;
-  const countDown = () => {
-    context.progress.note(`A job of \`prepare\` is about to run on '${record.name}', and may change its data.`);
-    return waitBeforeChangingOtherProject(context, conflict, 'No job has run.');
-  };
-  let countdown: Promise<void> | undefined;
-  return () => (countdown ??= countDown());
+export function waitBeforeChangingOtherProject(context: CommandContext, { remedy }: NameConflict): Promise<void> {
+  return waitForCtrlC(context, "use this project's cluster", remedy);
 }

@@ -16,7 +16,6 @@ import type { NamedTarget } from '../../features/targets/targets.ts';
 import { readConfiguration, withScope } from '../cluster/configuration.ts';
 import { shouldWaitForCtrlC, waitForCtrlC } from '../cluster/countdown.ts';
 import { openCluster } from '../cluster/open-cluster.ts';
-import { createJobCountdown } from '../cluster/wrong-cluster.ts';
 import type { CommandContext, TargetAccess } from '../table/spec.ts';
 import { confirm } from '../terminal/user-input.ts';
 
@@ -71,7 +70,6 @@ export async function openClusterDestination(
   return {
     ...createClusterDestination(context, cluster, () => readSecretSources(context, cluster)),
     readLocalSettings,
-    beforeJob: createJobCountdown(context, cluster.record),
   };
 }
 

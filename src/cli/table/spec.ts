@@ -63,11 +63,11 @@ export interface CommandSpec {
   group: CommandGroup;
   summary: string;
   /**
-   * Whether the command changes or runs something on the selected cluster, or else the actions that do. The user is then
-   * warned if that cluster is another project's. `run`, `prune` and `images` don't act on the selected cluster.
+   * Whether the command changes or runs something on the selected cluster, or else the actions that do. It then warns
+   * or refuses if that cluster is another project's. `run`, `prune` and `images` don't act on the selected cluster.
    */
   actsOnCluster: boolean | readonly string[];
-  /** Whether the command gives that warning itself, so that it stands next to the command's countdown. */
+  /** Whether the command calls `warnOfOtherProject` itself, once it has chosen its cluster. */
   defersOwnerWarning?: boolean;
   /** Whether stderr is that of the user's command. If it is captured, the warning about a second clone stays out of it. */
   relaysStderr?: boolean;

@@ -5,7 +5,6 @@
  */
 
 import { toAbsoluteId } from '#protocols/marathon/definition/path-id';
-import { fallBackTo } from '#support/ignored-errors';
 import type { OperationContext } from '../context.ts';
 import { allApps } from '../definitions/definition.ts';
 import { orderByDependencies } from '../definitions/deployment-order.ts';
@@ -90,28 +89,7 @@ export async function deployPlan(
 ): Promise<Deployed[]> {
   const { selectForcedJobs } = await import('../jobs/prepare-warnings.ts');
   const forcedJobs = forcesJobs ? selectForcedJobs(context, planned) : undefined;
-  await announceDueJobs(context, destination, planned, forcesJobs);
   return deployDefinitions(context, destination, { ...planned, forcedJobs, titlePrefix: 'deploy ' }, options);
-}
-
-/** Awaits the destination's `beforeJob` before any app is changed, if a job is already known to be due. */
-export async function announceDueJobs(
-  context: OperationContext,
-  destination: Destination,
-  { definitions, local }: PlannedDeployment,
-  forcesJobs = false,
-): Promise<void> {
-  const { cluster, beforeJob } = destination;
-  if (!cluster || !beforeJob || !local?.prepare?.length) return;
-  const { hasDueJob } = await import('../jobs/prepare.ts');
-  const appsWithJobs = local.prepare.map(({ app }) => toAbsoluteId(app));
-  for (const batch of orderByDependencies(definitions, appsWithJobs)) {
-    // An error recurs when it is the batch's turn, and is reported then.
-    const isDue = await hasDueJob(context, { ...destination, cluster }, batch, { local, forcesJobs }).catch(
-      fallBackTo(false),
-    );
-    if (isDue) return beforeJob();
-  }
 }
 
 /** Deploys definitions in the order of their dependencies. Each batch is one deployment of Marathon. */

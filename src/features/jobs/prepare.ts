@@ -55,7 +55,6 @@ export async function prepareApps(
   for (const { id, items, commands, jobs, record, inputs } of iterateAppJobs(context, destination, batch, options)) {
     if (jobs[0]!.startsInFolder) warnOfOtherCheckout(context, options.local, `\`prepare\` of ${id} runs from`);
     const runJobs = async (step: StepHandle) => {
-      await destination.beforeJob?.();
       await waitForOrphanedJobs(context, destination, { id, step, commandSeconds });
       await waitForDependencies(context, destination, { id, batch, step, ...options });
       for (const [i, job] of jobs.entries()) {
@@ -91,18 +90,6 @@ export async function prepareApps(
     });
     context.signal.throwIfAborted();
   }
-}
-
-/** Whether `prepareApps` would run a job now. The deployment of an earlier batch can still make one due. */
-export async function hasDueJob(
-  context: OperationContext,
-  destination: ClusterDestination,
-  batch: Batch,
-  { local, forcesJobs }: { local: LocalSettings; forcesJobs: boolean },
-): Promise<boolean> {
-  for (const { record, commands, inputs } of iterateAppJobs(context, destination, batch, { local }))
-    if (forcesJobs || (await isDue(record, commands, inputs, () => undefined))) return true;
-  return false;
 }
 
 /** Yields the jobs of each app in the batch, with what decides whether they are due. */

@@ -47,8 +47,6 @@ export interface Destination {
   isStrict?: () => Promise<boolean>;
   /** Whether changes affect people besides this machine's users. */
   remote: boolean;
-  /** Is awaited before a job of `prepare` runs, if the user may not mean this cluster. Only the first call takes time. */
-  beforeJob?: (() => Promise<void>) | undefined;
   /** Is awaited before apps are removed, if the user may not mean this target. Only the first call takes time. */
   beforeRemoval?: ((ids: readonly string[]) => Promise<void>) | undefined;
   /** Limits the requests that prepare a deployment, see `withTimeout`. */

@@ -3,7 +3,7 @@
 import { untilAborted } from '#support/async/promises';
 import { fallBackTo } from '#support/ignored-errors';
 import type { OperationContext } from '../../context.ts';
-import { announceDueJobs, beginDeployments, pushPlannedImages } from '../../deploy/deploy.ts';
+import { beginDeployments, pushPlannedImages } from '../../deploy/deploy.ts';
 import type { PlannedDeployment } from '../../deploy/types.ts';
 import { selectForcedJobs } from '../../jobs/prepare-warnings.ts';
 import { emptyChange } from '../../rollout/change.ts';
@@ -98,7 +98,6 @@ async function prepareSave({ context, watch, decision }: Save): Promise<Prepared
     });
     context.signal.throwIfAborted();
   }
-  await announceDueJobs(context, destination, planned, front.forcesJobs);
   const options = await front.readDeployOptions(context);
   await pushPlannedImages(context, destination, planned);
   const warnOfEffects = await beginDeployments(context, destination, planned.definitions, 'watch');

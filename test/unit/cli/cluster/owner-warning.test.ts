@@ -2,8 +2,10 @@
 import { execSync } from 'node:child_process';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { exitCodes } from '#support/errors';
 import { commands } from '../../../../src/cli/commands.ts';
 import { runCli } from '../../../../src/cli/run-cli.ts';
+import { createProcessOwner } from '../../../../src/cluster/state/owner.ts';
 import { createRecordStore, newRecord } from '../../../../src/cluster/state/record.ts';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
 import { startStubServer } from '../../../support/stub-server.ts';
@@ -44,8 +46,8 @@ const acting: Record<string, string> = {
   'node resume': 'node-1',
   'node partition': 'node-1',
   'node heal': 'node-1',
-  'resolver install': '--print',
-  'resolver remove': '--print',
+  'resolver install': '',
+  'resolver remove': '',
 };
 
 const reading = [
@@ -59,7 +61,7 @@ const withoutSelectedCluster = [
 ];
 
 /** Creates a project in which DEVCLUSTER_NAME selects another project's cluster, which has no nodes. */
-async function createMisledProject(variables: object = {}) {
+async function createMisledProject(variables: object = {}, fields: object = {}) {
   const { cwd, env } = await createProject({ '../other/devcluster.yml': { name: 'other' } });
   const configFolder = join(cwd, '../other');
   const record = newRecord({
@@ -68,17 +70,21 @@ async function createMisledProject(variables: object = {}) {
     engine: 'embedded',
     config: applyDefaults({}, 'other'),
   });
-  await createRecordStore(env).write({ ...record, configFolder, configFile: join(configFolder, 'devcluster.yml') });
+  await createRecordStore(env).write({
+    ...record,
+    ...fields,
+    configFolder,
+    configFile: join(configFolder, 'devcluster.yml'),
+  });
   Object.assign(env, { DEVCLUSTER_NAME: 'other' }, variables);
   return { cwd, env, configFolder };
 }
 
-async function countWarnings(line: string, variables: object = {}): Promise<number> {
+async function isRefused(line: string, variables: object = {}): Promise<boolean> {
   const { cwd, env, configFolder } = await createMisledProject(variables);
-  const { stdout, stderr } = await runCommand({ cwd, env }, line.trim().split(' '));
-  const warning = `DEVCLUSTER_NAME selects 'other', not 'test' of the configuration file. 'other' belongs to the project in ${configFolder}\n`;
-  expect(stdout).not.toContain(warning);
-  return stderr.split(warning).length - 1;
+  const { code, stderr } = await runCommand({ cwd, env }, line.trim().split(' '));
+  const message = `DEVCLUSTER_NAME selects 'other', which belongs to the project in ${configFolder}\n`;
+  return code === exitCodes.conflict && stderr.includes(message);
 }
 
 it('declares for every command and action whether it acts on the cluster', () => {
@@ -94,27 +100,41 @@ it('declares for every command and action whether it acts on the cluster', () =>
 
 // `onboard` would start a cluster, so integration/wrong-cluster.test.ts covers it.
 it.each(Object.entries(acting).filter(([name]) => name !== 'onboard'))(
-  "`%s` warns once of another project's cluster, also with --quiet",
+  "`%s` refuses another repository's cluster, also with --yes",
   async (name, rest) => {
-    expect(await countWarnings(`${name} --quiet ${rest}`)).toBe(1);
-  },
-);
-
-it.each(['apps', 'diff', 'secret', 'trash list', 'scale /web 1 -c other', 'down --all'])(
-  "`%s` doesn't warn",
-  async (line) => {
-    expect(await countWarnings(line)).toBe(0);
+    expect(await isRefused(`${name} --yes ${rest}`)).toBe(true);
   },
 );
 
 it.each([
-  ['scale /web 1', 0],
-  ['scale /web 1 --target local', 1],
-  ['exec /web -- true', 1],
-  ['samples remove', 1],
-])('with a default target, `%s` warns %i times', async (line, count) => {
-  expect(await countWarnings(line, { DEVCLUSTER_TARGET: await startStubServer(respondWith({})) })).toBe(count);
+  'apps',
+  'diff',
+  'secret',
+  'trash list',
+  'deploy --dry-run',
+  'resolver install --print',
+  'scale /web 1 -c other',
+  'down --all',
+])("`%s` isn't refused", async (line) => {
+  expect(await isRefused(line)).toBe(false);
 });
+
+it.each([
+  ['scale /web 1', false],
+  ['scale /web 1 --target local', true],
+  ['exec /web -- true', true],
+  ['samples remove', true],
+])('with a default target, `%s` is refused: %s', async (line, expected) => {
+  expect(await isRefused(line, { DEVCLUSTER_TARGET: await startStubServer(respondWith({})) })).toBe(expected);
+});
+
+it.each([{ owner: createProcessOwner() }, { wasTemporary: true }])(
+  'accepts a temporary cluster of another repository (%#)',
+  async (fields) => {
+    const { stderr } = await runCommand(await createMisledProject({}, fields), ['scale', '/web', '1']);
+    expect(stderr).not.toContain('unset DEVCLUSTER_NAME');
+  },
+);
 
 it('warns in a repository that has no configuration file', async () => {
   const { cwd, env, configFolder } = await createMisledProject();
@@ -129,7 +149,7 @@ describe('in a second folder that selects the cluster', () => {
   const copy = 'mkdir ../second && cp devcluster.yml ../second && cd ../second';
 
   /** Runs `setup` in the cluster's own project, and then the command in `folder`. */
-  async function isWarned(line: string, { setup = clone, folder = '../second', isTTY = false } = {}) {
+  async function readStderr(line: string, { setup = clone, folder = '../second', isTTY = false } = {}) {
     const { env, configFolder } = await createMisledProject();
     execSync(`git init -q && ${commit} first && ${commit} second && ${setup}`, { cwd: configFolder });
     let stderr = '';
@@ -142,8 +162,25 @@ describe('in a second folder that selects the cluster', () => {
       setCommandAdapter() {},
       handleInterrupts: () => new AbortController().signal,
     });
-    return stderr.includes('belongs to the project');
+    return stderr;
   }
+
+  const isWarned = async (...args: Parameters<typeof readStderr>) =>
+    (await readStderr(...args)).includes('belongs to the project');
+
+  const shallowClone = 'git clone -q --depth 1 "file://$PWD" ../second';
+  it.each([
+    ['a clone', `${clone} && git -C ../second remote remove origin`, false],
+    ['a worktree', 'git worktree add -q ../second', false],
+    ['a shallow clone of a dropped commit', `${shallowClone} && ${commit} new --amend`, false],
+    ['another repository', `${copy} && git init -q && ${commit} own`, true],
+    ['a folder outside git', copy, true],
+  ])('a hidden name in %s leads to a warning or a refusal', async (_, checkout, refuses) => {
+    const setup = `${checkout} && echo 'name: own' > ../second/devcluster.yml`;
+    const stderr = await readStderr('scale /web 1', { setup });
+    expect(stderr.includes('unset DEVCLUSTER_NAME')).toBe(refuses);
+    expect(stderr.includes("not 'own' of the configuration file")).toBe(!refuses);
+  });
 
   it.each([
     ['exec /web -- true', false, false],
