@@ -292,6 +292,21 @@ describe.skipIf(noGit)("a worktree's cluster", () => {
     expect([code, stderr.includes("of the running cluster 'test' mounts")], stderr).toEqual([0, warns]);
   });
 
+  it.each([
+    [{}, true],
+    [{ wasTemporary: true }, false],
+  ] as const)('that writes to a Docker volume of a cluster with %j warns: %s', async (fields, warns) => {
+    const { at, records, up } = await createCheckouts(separate);
+    const external = { name: 'uploads', provider: 'dvdi', options: { 'dvdi/driver': 'local' } };
+    const mount = { container: { type: 'MESOS', volumes: [{ external, containerPath: 'files', mode: 'RW' }] } };
+    await records.write({ ...(await up('.', { '/v2/apps': { apps: [runningApp('/web', mount)] } })), ...fields });
+    await up('in/x', { '/v2/info': { version: '1.8.0', marathon_config: {} } });
+    const file = at('in/x/marathon.json').cwd;
+    await writeFile(file, JSON.stringify({ id: '/web', cmd: 'serve', ...mount }));
+    const { stderr } = await runCommand(at('in/x'), ['deploy', '--dry-run', file]);
+    expect(stderr.includes('can write to the Docker volume uploads'), stderr).toBe(warns);
+  });
+
   it('ignores fixed ports in later `up`s too', async () => {
     const { up } = await createCheckouts({ ...separate, ports: { marathon: 18080 } });
     await up('../fix');
