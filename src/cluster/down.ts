@@ -1,7 +1,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { appGraceMs } from '#protocols/devcluster/graceful-stops';
 import { adaptCommands, verbatim } from '#support/command-lines';
-import { DevclusterError, messageOf, valueOr } from '#support/errors';
+import { DevclusterError, valueOr } from '#support/errors';
 import { removeAbandonedTickets } from '#support/files/lock';
 import { removeTree } from '#support/files/remove-tree';
 import { runSteps } from '#support/steps/run-steps';
@@ -23,9 +23,7 @@ export interface DownOptions {
   /** Is called once the cluster is locked, to confirm a removal that was decided earlier. */
   onlyIf?: () => Promise<boolean>;
   /** Is called once the cluster is locked, before its data is deleted. It may save the data, or have it kept. */
-  beforeDeletingData?:
-    | ((record: ClusterRecord | undefined, mismatch?: DaemonMismatch) => Promise<{ keepData: boolean }>)
-    | undefined;
+  beforeDeletingData?: (record: ClusterRecord | undefined) => Promise<{ keepData: boolean }>;
   /** Is called after the removal if another Docker daemon has, or may have, parts of the cluster. */
   onLeftBehind?: (mismatch: DaemonMismatch) => void;
   /** Is called after the removal if the record was damaged, and Docker, which may have the data, is unavailable. */
@@ -48,7 +46,7 @@ export async function down(context: ClusterContext, name: string, options: DownO
 async function removeLockedCluster(context: ClusterContext, name: string, options: DownOptions): Promise<boolean> {
   const { records } = context;
   const hasFolder = (await records.names()).includes(name);
-  const { record, readError } = await readRecordForRemoval(context, name, options);
+  const { record, isDamaged } = await readRecordForRemoval(context, name, options);
   // Parts may still exist, if a process was killed before it wrote a record, or somebody removed the record.
   if (!hasFolder && !record) return removeEverywhere(context, name, await offerDataToCaller(context, record, options));
   const mismatch = await assertInCurrentDaemon(context, record);
@@ -57,9 +55,9 @@ async function removeLockedCluster(context: ClusterContext, name: string, option
     if (!options.keepData) await removeCluster(context, name, record, options);
     return false;
   }
-  const keepData = await offerDataToCaller(context, record, options, mismatch);
+  const keepData = await offerDataToCaller(context, record, options);
   if (keepData) await assertOwnStateFolder(records.paths);
-  const mayBeInDocker = readError !== undefined && !hasLocalNodes(context, name);
+  const mayBeInDocker = isDamaged && !hasLocalNodes(context, name);
   await runSteps(context.progress, [
     { run: () => uninstallResolver(context, name) },
     {
@@ -70,7 +68,7 @@ async function removeLockedCluster(context: ClusterContext, name: string, option
     { run: () => removeAbandonedTickets(records.paths.locksDir) },
   ]);
   // A damaged record would make `up` refuse the kept data.
-  if (keepData && readError === 'RECORD_DAMAGED') await records.removeFile(name);
+  if (keepData && isDamaged) await records.removeFile(name);
   if (mismatch) options.onLeftBehind?.(mismatch);
   if (mayBeInDocker) await reportSkippedDocker(context, name, options);
   // After an earlier `down --keep-data`, only data was left, which doesn't count as a removed cluster.
@@ -82,12 +80,11 @@ async function offerDataToCaller(
   context: ClusterContext,
   record: ClusterRecord | undefined,
   { keepData, beforeDeletingData }: DownOptions,
-  mismatch?: DaemonMismatch,
 ): Promise<boolean> {
-  // Saving data, and stopping its apps in order, need the cluster's ports.
-  if (isPlanned(record) && (keepData || beforeDeletingData)) await connectToCluster(context, record);
-  const decision = keepData ? undefined : await beforeDeletingData?.(record, mismatch);
-  return decision?.keepData ?? keepData;
+  if (!keepData) return (await beforeDeletingData?.(record))?.keepData ?? false;
+  // Stopping the apps in order needs the cluster's ports.
+  if (isPlanned(record)) await connectToCluster(context, record);
+  return true;
 }
 
 /** Whether Docker's cluster of this name belongs to another job, which may still need it. The user is told of that. */
@@ -149,40 +146,20 @@ async function removeEverywhere(context: ClusterContext, name: string, keepData:
   return containers.length > 0 || (volumes.length > 0 && !keepData);
 }
 
-/** Calls `remove` for each cluster, even if it fails for one of them. */
-export async function downAll<Cluster extends { name: string }, Result>(
-  { progress }: Pick<ClusterContext, 'progress'>,
-  clusters: readonly Cluster[],
-  remove: (cluster: Cluster) => Promise<Result>,
-): Promise<Result[]> {
-  const results: Result[] = [];
-  let failure: unknown;
-  for (const cluster of clusters)
-    try {
-      results.push(await remove(cluster));
-    } catch (error) {
-      progress.warn(`'${cluster.name}' was not removed: ${messageOf(error)}`);
-      failure ??= error;
-    }
-  if (failure) throw failure;
-  return results;
-}
-
 /**
- * Treats an unreadable record as missing, so that it doesn't prevent a removal. With `keepData`, the error is thrown,
- * since the cluster would lose its addresses and settings unasked.
+ * Treats a damaged record as missing, so that it doesn't prevent a removal. With `keepData`, the error is thrown, since
+ * the cluster would lose its addresses and settings unasked. Only a newer release knows what its cluster consists of.
  */
 async function readRecordForRemoval(
   context: ClusterContext,
   name: string,
   { keepData }: DownOptions,
-): Promise<{ record: ClusterRecord | undefined; readError?: string }> {
+): Promise<{ record: ClusterRecord | undefined; isDamaged: boolean }> {
   try {
-    return { record: await context.records.read(name) };
+    return { record: await context.records.read(name), isDamaged: false };
   } catch (error) {
-    const isUnreadable =
-      error instanceof DevclusterError && (error.code === 'RECORD_DAMAGED' || error.code === 'RECORD_TOO_NEW');
-    if (isUnreadable && !keepData) return { record: undefined, readError: error.code };
+    const isDamaged = error instanceof DevclusterError && error.code === 'RECORD_DAMAGED';
+    if (isDamaged && !keepData) return { record: undefined, isDamaged };
     throw error;
   }
 }

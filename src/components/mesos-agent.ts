@@ -293,7 +293,7 @@ const listSigns = (): KnownFailure[] => [
   {
     code: 'AGENT_CHANGED',
     text: /Configuration change not permitted under|Incompatible agent info detected/,
-    hint: `An agent keeps its identity only while its node has at least the resources and attributes it had, and the same address and port. Give the node what it had. To make the change, ${adviseRecreation({ state: 'unstartable' })}`,
+    hint: `An agent keeps its identity only while its node has at least the resources and attributes it had, and the same address and port. Give the node what it had. To make the change, ${adviseRecreation()}`,
   },
 ];
 

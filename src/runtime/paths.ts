@@ -17,8 +17,12 @@ export interface StatePaths {
   cluster(cluster: string): ClusterPaths;
   /** A cluster's snapshots. They are in a dot-folder, which no release takes for a cluster, and outlive `down`. */
   snapshotsDir(cluster: string): string;
-  /** Has a folder for each cluster. */
-  readonly expiringSnapshotsDir: string;
+  /** Where releases up to 0.13.0 saved the snapshots named `undo-…`. */
+  undoSnapshotsDir(cluster: string): string;
+  /** The parents of those two folders. */
+  readonly snapshotRoots: readonly string[];
+  /** Has a folder for each removed cluster to whose next `up` a `down` hands something over. */
+  readonly handoversDir: string;
 }
 
 export interface ClusterPaths {
@@ -57,12 +61,15 @@ const longestSocketPath = 100;
  */
 export function statePaths(env: Variables = process.env): StatePaths {
   const root = join(absolute(env.XDG_STATE_HOME) ?? chooseStateHome(homeFolder(env)), 'devcluster');
+  const [snapshots, undoSnapshots] = [join(root, '.snapshots'), join(root, '.undo')];
   return {
     root,
     locksDir: locksIn(root),
     cluster: (cluster) => clusterPaths(root, checkClusterName(cluster), env),
-    snapshotsDir: (cluster) => join(root, '.snapshots', checkClusterName(cluster)),
-    expiringSnapshotsDir: join(root, '.undo'),
+    snapshotsDir: (cluster) => join(snapshots, checkClusterName(cluster)),
+    undoSnapshotsDir: (cluster) => join(undoSnapshots, checkClusterName(cluster)),
+    snapshotRoots: [snapshots, undoSnapshots],
+    handoversDir: join(root, '.removed'),
   };
 }
 

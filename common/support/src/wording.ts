@@ -70,6 +70,6 @@ export function describeNextStart(): string {
 /** Says how to get containers if the cluster runs tasks as processes. */
 export function describeMoveToDocker(): string {
   const up = adaptCommands('`devcluster up --runtime docker`');
-  const cli = `use a cluster in Docker, with another name or in place of this one. To replace it, ${adviseRecreation({ up })}`;
+  const cli = `use a cluster in Docker, with another name or in place of this one. To replace it, ${adviseRecreation(up)}`;
   return chooseWording({ cli, library: "start the cluster with `runtime: 'docker'`." });
 }

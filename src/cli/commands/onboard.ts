@@ -205,7 +205,7 @@ async function formatNextCommands(context: Context<'onboard'>): Promise<string> 
       ? [adaptCommands('devcluster deploy'), `apply your changes to ${basename(definition)}`]
       : [adaptCommands('devcluster up'), 'apply your changes to devcluster.yml and its apps'],
     [adaptCommands('devcluster secret set NAME'), 'store a value that apps use as {{secret.NAME}}'],
-    [adaptCommands('devcluster down'), 'remove the cluster and its data'],
+    [adaptCommands('devcluster down'), 'remove the cluster, after saving its data'],
   ];
   return formatTable(rows, context.output.style, '  ');
 }

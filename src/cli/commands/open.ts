@@ -8,6 +8,7 @@ import { adaptCommands } from '#support/command-lines';
 import { DevclusterError, messageOf } from '#support/errors';
 import { loadExeca } from '#support/processes/load-execa';
 import { spawnDetached } from '#support/processes/spawn-detached';
+import { isInDevContainer } from '#support/processes/variables';
 import { isWsl } from '#support/processes/wsl';
 import { buildAuthHeaders } from '../../clients/http.ts';
 import { findBalancerUrls } from '../../cluster/access/app-urls.ts';
@@ -61,8 +62,7 @@ export async function run(context: Context<'open'>): Promise<void> {
 
 /** VS Code sets these variables in dev containers and codespaces, and forwards no other loopback address than 127.0.0.1. */
 export function isHiddenFromEditor(url: string, env: Context<'open'>['env']): boolean {
-  const isInDevContainer = env.REMOTE_CONTAINERS === 'true' || env.CODESPACES === 'true';
-  return isInDevContainer && /^https?:\/\/127\.(?!0\.0\.1[:/])/.test(url);
+  return isInDevContainer(env) && /^https?:\/\/127\.(?!0\.0\.1[:/])/.test(url);
 }
 
 /** A browser is only opened for a user at a terminal, since scripts just need the address. */

@@ -1,5 +1,6 @@
 import { adaptCommands } from '#support/command-lines';
-import { exitCodes, messageOf } from '#support/errors';
+import { exitCodes, messageOf, valueOr } from '#support/errors';
+import { fallBackTo } from '#support/ignored-errors';
 import { formatByteSize } from '#support/text/byte-size';
 import {
   type ClusterSandboxes,
@@ -19,15 +20,14 @@ import {
   type RemovedWorktree,
 } from '../../cluster/cleanup/removed-worktrees.ts';
 import { type PrunedClusters, pruneTemporaryClusters } from '../../cluster/cleanup/temporary-clusters.ts';
-import { removeExpiredSnapshots } from '../../features/snapshots/expiry.ts';
+import { listSnapshots } from '../../features/snapshots/list.ts';
+import { listProjectsWithSnapshots, openSnapshotStore } from '../../features/snapshots/store.ts';
 import { endRunProcesses } from '../../features/temporary/run-processes.ts';
 import { toClusterContext } from '../cluster/open-cluster.ts';
 import type { Context } from '../commands.ts';
 import { canPrompt, confirm } from '../terminal/user-input.ts';
 
 interface Pruned extends PrunedClusters {
-  /** The removed clusters whose data is kept, if there are any. */
-  keptData?: string[];
   /** The removed sandboxes of ended tasks by cluster, if there are any; `failures` says why some are left. */
   sandboxes?: { name: string; count: number; bytes: number; failures: string[] }[];
   /** The clusters of removed worktrees, if there are any. They stay, since they may hold the only copy of some data. */
@@ -41,16 +41,14 @@ interface Pruned extends PrunedClusters {
  * `prune --test`: removes clusters of tests whose process has ended, without asking.
  */
 export async function run(context: Context<'prune'>): Promise<number> {
-  removeExpiredSnapshots(context.env);
   const { isAnyLeft, ...result }: Pruned =
     context.options.test === true ? await pruneTests(context) : await pruneAndFindWorktrees(context);
-  const { removed, failed, keptData, sandboxes = [], removedWorktrees = [] } = result;
+  const { removed, failed, sandboxes = [], removedWorktrees = [] } = result;
   for (const { name, reason } of failed) context.progress.warn(`'${name}' was not removed: ${reason}`);
-  const keptDataText = keptData ? ` The data of ${keptData.join(', ')} is kept for the next \`up\`.` : '';
   const failures = sandboxes.flatMap(({ name, failures }) => failures.map((why) => `'${name}' are left on ${why}`));
   for (const failure of failures) context.progress.warn(`Sandboxes of ${failure}`);
   const lines = [
-    ...(removed.length > 0 ? [`Removed ${removed.join(', ')}.${keptDataText}`] : []),
+    ...(removed.length > 0 ? [`Removed ${removed.join(', ')}.`] : []),
     ...sandboxes
       .filter(({ count }) => count > 0)
       .map((each) => `Removed ${formatSandboxCount(each)} from ${each.name}.`),
@@ -58,8 +56,28 @@ export async function run(context: Context<'prune'>): Promise<number> {
   const hasFailed = failed.length + failures.length > 0;
   const hasLeftovers = isAnyLeft || hasFailed || removedWorktrees.length > 0;
   const summary = lines.join('\n') || (hasLeftovers ? 'Nothing was removed.' : 'There was nothing to remove.');
-  context.output.result(result, [summary, ...removedWorktrees.map(describeRemovedWorktree)].join('\n'));
+  const snapshotLines = context.options.test === true ? [] : await describeSnapshotsOfRemovedClusters(context);
+  context.output.result(
+    result,
+    [summary, ...removedWorktrees.map(describeRemovedWorktree), ...snapshotLines].join('\n'),
+  );
   return hasFailed ? exitCodes.unexpected : exitCodes.ok;
+}
+
+/** A snapshot may be the only copy of some data, so `prune` only names those that outlive their cluster. */
+async function describeSnapshotsOfRemovedClusters(context: Context<'prune'>): Promise<string[]> {
+  const clusters = await toClusterContext(context).records.names();
+  const lines: string[] = [];
+  for (const project of valueOr(() => listProjectsWithSnapshots(context.env), [])) {
+    const snapshots = await listSnapshots(openSnapshotStore(context.env, project)).catch(fallBackTo([]));
+    const left = snapshots.filter(({ cluster = project }) => !clusters.includes(cluster));
+    if (left.length === 0) continue;
+    lines.push(
+      adaptCommands`${project}: these snapshots of a removed cluster stay; \`devcluster snapshot remove NAME -c ${project}\` deletes one.`,
+      ...left.map(({ name, bytes }) => `  ${name} (${bytes === undefined ? 'damaged' : formatByteSize(bytes)})`),
+    );
+  }
+  return lines;
 }
 
 async function pruneTests(context: Context<'prune'>): Promise<PrunedClusters> {
@@ -141,15 +159,11 @@ function noteSkipped({ progress }: Context<'prune'>, { name, skipped }: ClusterS
 async function pruneOrphans(context: Context<'prune'>, orphans: readonly OrphanedCluster[]): Promise<Pruned> {
   const clusterContext = toClusterContext(context);
   const result: Pruned = { removed: [], failed: [] };
-  for (const orphan of orphans) {
-    const { name, data } = orphan;
+  for (const orphan of orphans)
     try {
-      if (!(await removeOrphanedCluster(clusterContext, orphan))) continue;
-      result.removed.push(name);
-      if (data === 'kept') result.keptData = [...(result.keptData ?? []), name];
+      if (await removeOrphanedCluster(clusterContext, orphan)) result.removed.push(orphan.name);
     } catch (error) {
-      result.failed.push({ name, reason: messageOf(error) });
+      result.failed.push({ name: orphan.name, reason: messageOf(error) });
     }
-  }
   return result;
 }

@@ -1,23 +1,18 @@
-import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { adaptCommands, verbatim } from '#support/command-lines';
-import { DevclusterError, valueOr } from '#support/errors';
+import { DevclusterError } from '#support/errors';
 import { formatShellLine } from '#support/processes/shell-quoting';
 import { formatByteSize } from '#support/text/byte-size';
-import { findClosestWord } from '#support/text/closest-word';
 import { warnOfDaemonMismatch } from '../../cluster/daemon/mismatch.ts';
 import { withClusterLock } from '../../cluster/state/lock.ts';
 import { assertOwnStateFolder } from '../../cluster/state/record.ts';
-import { expiringSnapshotPrefix } from '../../features/snapshots/down-snapshots.ts';
-import { keptDays, listExpiringSnapshots } from '../../features/snapshots/expiry.ts';
-import { listAllSnapshots, listSnapshots } from '../../features/snapshots/list.ts';
+import { listSnapshots } from '../../features/snapshots/list.ts';
 import { restoreSnapshotAndWait } from '../../features/snapshots/restore.ts';
 import { resolveOutputFile, saveSnapshot } from '../../features/snapshots/save.ts';
 import { createSession, type Session } from '../../features/snapshots/session.ts';
 import {
   formatLocalTime,
   looksLikeFile,
-  openExpiringStore,
   openSnapshotStore,
   type SnapshotStore,
 } from '../../features/snapshots/store.ts';
@@ -34,38 +29,11 @@ type SnapshotContext = Context<'snapshot'>;
 
 /** `snapshot [save|restore|list|remove] [NAME]`: manages copies of the cluster's persistent volumes. */
 export async function run(command: SnapshotContext): Promise<void> {
-  const { action = 'list', name } = command.arguments;
+  const { action = 'list' } = command.arguments;
   validateArguments(command);
   const context = await withScope(command);
-  const store = openSnapshotStore(context.env, await resolveProjectName(context));
-  const expiring = openExpiringStore(context.env, context.scope.cluster);
-  if (action === 'list') return list(context, store, expiring);
-  if (action === 'save') return save(context, store);
-  const holder = [store, expiring].find((each) => name !== undefined && existsSync(each.pathOf(name)));
-  if (!holder && name?.startsWith(expiringSnapshotPrefix) && !looksLikeFile(name))
-    throw new DevclusterError('notFound', 'NO_SUCH_SNAPSHOT', `'${context.scope.cluster}' has no snapshot '${name}'`, {
-      hint: adviseOnExpiringName(context, context.scope.cluster, name),
-      details: { snapshots: store.listNames() },
-    });
-  return { restore, remove }[action](context, holder ?? store);
-}
-
-/** An expiring snapshot has a long name, and may belong to the cluster of a worktree that no longer exists. */
-function adviseOnExpiringName(
-  { env, arguments: { action } }: SnapshotContext,
-  ownCluster: string,
-  name: string,
-): string {
-  const snapshots = listExpiringSnapshots(env);
-  const owner = snapshots.find((each) => each.name === name)?.cluster;
-  if (owner !== undefined) {
-    const source = action === 'remove' ? [name, '-c', owner] : ['--file', openExpiringStore(env, owner).pathOf(name)];
-    return adaptCommands`The cluster '${owner}' has it:\n  devcluster snapshot ${action} ${formatShellLine(source)}`;
-  }
-  const ownNames = snapshots.filter(({ cluster }) => cluster === ownCluster).map((each) => each.name);
-  const closest = findClosestWord(name, ownNames);
-  if (closest) return `Did you mean '${closest}'?`;
-  return adaptCommands`Such snapshots are kept for up to ${keptDays} days. \`devcluster snapshot list --all\` shows those that are left.`;
+  const store = openSnapshotStore(context.env, await resolveProjectName(context), context.scope.cluster);
+  return { list, save, restore, remove }[action](context, store);
 }
 
 function validateArguments({ arguments: { action = 'list', name }, options: { file, all } }: SnapshotContext): void {
@@ -137,14 +105,8 @@ async function restore(context: SnapshotContext, store: SnapshotStore): Promise<
   context.output.result({ name, file: path, ...restored }, [summary, ...listUndoLines(restored.apps)].join('\n'));
 }
 
-async function list(
-  { output, globals, options, progress }: SnapshotContext,
-  store: SnapshotStore,
-  expiring: SnapshotStore,
-): Promise<void> {
-  const isReadByUser = output.isTerminal && !globals.json;
-  const listsAll = options.all || isReadByUser;
-  const snapshots = await (listsAll ? listAllSnapshots(store, expiring) : listSnapshots(store));
+async function list({ output }: SnapshotContext, store: SnapshotStore): Promise<void> {
+  const snapshots = await listSnapshots(store);
   const rows = snapshots.map(({ name, createdAt, bytes = 0, apps = [], problem }) =>
     createdAt === undefined
       ? [name, '', '', problem ?? '']
@@ -155,12 +117,6 @@ async function list(
       ? formatTable([['NAME', 'SAVED', 'SIZE', 'APPS'].map(output.style.bold), ...rows], output.style)
       : adaptCommands('There are no snapshots. `devcluster snapshot save` saves one.');
   output.result({ snapshots, folder: store.folder }, text);
-  if (isReadByUser && snapshots.some(({ expiresAt }) => expiresAt))
-    progress.note(`The snapshots named ${expiringSnapshotPrefix}… are kept for up to ${keptDays} days.`);
-  if (!listsAll && valueOr(expiring.listNames, []).length > 0)
-    progress.note(
-      adaptCommands`The snapshots named ${expiringSnapshotPrefix}… are left out; \`devcluster snapshot list --all\` shows them.`,
-    );
 }
 
 async function remove(context: SnapshotContext, store: SnapshotStore): Promise<void> {

@@ -1,6 +1,5 @@
 import { graceMs, withDeadline } from '#support/async/deadline';
-import { adaptCommands } from '#support/command-lines';
-import { exitCodes, valueOr } from '#support/errors';
+import { exitCodes } from '#support/errors';
 import { trace } from '#support/logging/trace';
 import { createClusterClients } from '../../cluster/access/clients.ts';
 import { warnOfLostResolver } from '../../cluster/dns/system-resolver.ts';
@@ -11,9 +10,6 @@ import { createDiagnoser, readDiagnoses } from '../../features/app-state/read.ts
 import { createEvidenceOptions } from '../../features/diagnosis/create-evidence.ts';
 import type { Diagnosis } from '../../features/diagnosis/diagnose.ts';
 import { type BringUpOptions, type BringUpResult, bringUp } from '../../features/project/up.ts';
-import { trashInfix } from '../../features/snapshots/down-snapshots.ts';
-import { removeExpiredSnapshots } from '../../features/snapshots/expiry.ts';
-import { openSnapshotStore } from '../../features/snapshots/store.ts';
 import { configSources } from '../cluster/configuration.ts';
 import { shouldWaitForCtrlC } from '../cluster/countdown.ts';
 import { findFormerClusters, warnOfFormerClusters } from '../cluster/former-clusters.ts';
@@ -55,7 +51,6 @@ export async function startAndReport(command: Context<'up'>, stepOptions: StepOp
   const record = await readRecordIfIntact(context, scope.cluster);
   const conflict = warnOfOtherProject(context, scope, record);
   if (conflict && shouldWaitForCtrlC(context)) await waitBeforeChangingOtherProject(context, conflict);
-  removeExpiredSnapshots(context.env);
   const formerClusters = await findFormerClusters(context, record);
   const result = await bringUp(context, {
     ...toBringUpOptions(context, loaded),
@@ -67,7 +62,6 @@ export async function startAndReport(command: Context<'up'>, stepOptions: StepOp
     throw error;
   });
   await warnOfLostResolver(toClusterContext(context), result.record.name);
-  if (result.outcome === 'created') await noteAutomaticSnapshot(context, result.record.name);
   await printResult(context, result, stepOptions);
   await warnOfFormerClusters(context, formerClusters);
   if (warnsOfOutdatedApps) await warnOfOutdatedApps(context, result, { readGit: result.readGit });
@@ -81,20 +75,6 @@ async function loadConfiguration(context: Context<'up'>): Promise<ScopedConfig> 
   if (loaded.warning) context.progress.warn(loaded.warning);
   trace('configuration read');
   return loaded;
-}
-
-/** The developer whose cluster was removed from another checkout may never have seen the output of that `down`. */
-async function noteAutomaticSnapshot({ env, progress }: Context<'up'>, cluster: string): Promise<void> {
-  const store = openSnapshotStore(env, cluster);
-  if (valueOr(store.listNames, []).length === 0) return;
-  const { readManifests } = await import('../../features/snapshots/list.ts');
-  const newest = (await readManifests(store)).find(
-    ({ isAutomatic, name }) => isAutomatic && !name.includes(trashInfix),
-  );
-  if (newest)
-    progress.note(
-      adaptCommands`A \`down\` has saved data of an earlier '${cluster}'; \`devcluster snapshot restore ${newest.name}\` brings it back.`,
-    );
 }
 
 function toBringUpOptions({ options }: Context<'up'>, loaded: LoadedConfig): BringUpOptions {

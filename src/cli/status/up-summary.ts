@@ -105,7 +105,7 @@ function suggestCommands({ record, outcome }: UpResult, deployedApp: string | un
       ? [suggestAppCommand(outcome, deployedApp)]
       : [adaptCommands('  devcluster status'), adaptCommands('  devcluster logs -f')]),
     adaptCommands`  eval "$(devcluster env)"`,
-    adaptCommands('  devcluster down  # deletes its data too'),
+    adaptCommands('  devcluster down  # saves its data first'),
   ];
 }
 

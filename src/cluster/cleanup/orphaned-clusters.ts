@@ -1,12 +1,15 @@
 import { isDeepStrictEqual } from 'node:util';
-import { adaptCommands, verbatim } from '#support/command-lines';
+import { adaptCommands } from '#support/command-lines';
 import { DevclusterError, messageOf } from '#support/errors';
+import { fallBackTo } from '#support/ignored-errors';
+import { isInDevContainer } from '#support/processes/variables';
 import type { FoundCluster } from '../../runtime/types.ts';
 import type { ClusterContext } from '../context.ts';
 import { readLocalNodes } from '../data/inventory.ts';
-import { mayHaveVolumes, type NodeData } from '../data/stored-data.ts';
+import { createSecretStore } from '../data/secret-store.ts';
+import { mayHaveVolumes } from '../data/stored-data.ts';
 import { mayHaveUnrecordedData } from '../data/unrecorded-data.ts';
-import { withClusterLock } from '../state/lock.ts';
+import { findClusterLockHolder } from '../state/lock.ts';
 import { probeOwner } from '../state/owner.ts';
 import type { ClusterRecord } from '../state/record.ts';
 import { removeLeftover } from './remove-leftover.ts';
@@ -16,18 +19,18 @@ export interface OrphanedCluster {
   name: string;
   /** The reason, as a part of a sentence. */
   why: string;
-  /** What a removal means for the apps' data: there is none, it is kept, or these kinds of volumes are deleted. */
-  data: 'none' | 'kept' | 'persistent volumes' | 'Docker volumes';
+  /** The kind of volumes that a removal deletes. */
+  data: 'none' | 'persistent volumes' | 'Docker volumes';
   /** Tells the cluster from a later one of its name: the id of its record, and the ids of other jobs' claims on it. */
   identity: { recordId: string | undefined; claims: readonly string[] };
 }
 
-type OrphanReason = Pick<OrphanedCluster, 'why'> & { keepData?: boolean; recordId?: string };
+type OrphanReason = Pick<OrphanedCluster, 'why'> & { record?: ClusterRecord };
 
 /**
  * Finds the clusters that crashed commands and tests left behind: those that were never ready, whose record is missing
- * or damaged, or whose test has ended. It skips clusters that a command is changing right now, and never looks at
- * clusters of other state folders, such as other users'.
+ * or damaged, or whose test has ended. It skips clusters with data that `up` could bring back, and those that a command
+ * is changing right now. It never looks at clusters of other state folders, such as other users'.
  */
 export async function findOrphanedClusters(context: ClusterContext): Promise<OrphanedCluster[]> {
   // The runtimes are listed first. A new cluster gets its record before any parts, so it can't look orphaned.
@@ -37,8 +40,8 @@ export async function findOrphanedClusters(context: ClusterContext): Promise<Orp
   const namesWithFolder = await context.records.names();
   const orphans = await Promise.all(
     [...new Set([...namesWithFolder, ...inRuntimes.map(({ name }) => name)])].map(async (name) => {
-      const orphan = await judgeCluster(context, name, inRuntimes, namesWithFolder);
-      return orphan && (await isUnlocked(context, name)) ? [orphan] : [];
+      if ((await findClusterLockHolder(context.records.paths, name)) !== undefined) return [];
+      return (await judgeCluster(context, name, inRuntimes, namesWithFolder)) ?? [];
     }),
   );
   return orphans.flat();
@@ -48,7 +51,7 @@ export async function findOrphanedClusters(context: ClusterContext): Promise<Orp
 export async function findClustersOfEndedJobs(context: ClusterContext): Promise<OrphanedCluster[]> {
   const inRuntimes = (await findClustersInRuntimes(context)).filter(isUnused);
   const namesWithFolder = await context.records.names();
-  const candidates = inRuntimes.filter(({ name, isTemporary }) => isTemporary && !namesWithFolder.includes(name));
+  const candidates = inRuntimes.filter(isTemporary).filter(({ name }) => !namesWithFolder.includes(name));
   const orphans = await Promise.all(
     candidates.map(({ name }) => judgeCluster(context, name, inRuntimes, namesWithFolder)),
   );
@@ -71,9 +74,29 @@ async function judgeCluster(
     ? await findOrphanReason(context, name)
     : { why: `its record is gone, but not ${foundParts.map(({ parts }) => parts).join(', ')}` };
   if (!reason) return undefined;
-  const data = reason.keepData ? 'kept' : await findVolumeKind(context, name, foundParts);
+  const { why, record } = reason;
   const claims = foundParts.flatMap(({ otherClaims = [] }) => otherClaims);
-  return { name, why: reason.why, data, identity: { recordId: reason.recordId, claims } };
+  // A rebuilt dev container finds the claim of its former self, which looks like that of an ended CI job.
+  const isOfEndedJob = claims.length > 0 && (foundParts.some(isTemporary) || !isInDevContainer(context.env));
+  if (!record?.owner && !isOfEndedJob && (await mayHaveRecoverableData(context, name, record))) {
+    context.progress.note(
+      adaptCommands`'${name}' is left alone, since it has data, although ${why}.\n  devcluster up -c ${name}   # brings it back\n  devcluster down -c ${name}${record ? '' : ' --yes'}   # removes it`,
+    );
+    return undefined;
+  }
+  const data = await findVolumeKind(context, name, foundParts);
+  return { name, why, data, identity: { recordId: record?.id, claims } };
+}
+
+/** The nodes of an `up` that didn't finish may have started anyway, and been used since. */
+async function mayHaveRecoverableData(
+  context: ClusterContext,
+  name: string,
+  record: ClusterRecord | undefined,
+): Promise<boolean> {
+  const secrets = createSecretStore(context.records.paths.cluster(name).secretsDir).list();
+  const hasSecrets = await secrets.then(({ length }) => length > 0, fallBackTo(true));
+  return record?.hasData === true || hasSecrets || mayHaveUnrecordedData(context, name);
 }
 
 /** Finds Docker's cluster if it has data and belongs to a container that still exists, such as a stopped dev container. */
@@ -93,7 +116,6 @@ async function findHeldCluster(
 export function describeOrphanedCluster({ name, why, data }: OrphanedCluster): string {
   const effects = {
     none: '',
-    kept: '; its data is kept',
     'persistent volumes': '; its persistent volumes will be deleted',
     'Docker volumes': '; its Docker volumes will be deleted, with any data of its apps',
   };
@@ -114,7 +136,7 @@ export async function removeOrphanedCluster(
     return isOrphaned;
   };
   await removeLeftover(context, name, {
-    keepData: data === 'kept',
+    keepData: false,
     wait: false,
     onlyIf,
     judgedClaims: identity.claims,
@@ -136,27 +158,23 @@ async function findClustersInRuntimes(context: ClusterContext, name?: string): P
 
 /** Another CI job's cluster is only unused if that job is known to have ended. */
 const isUnused = ({ mayBeInUse }: FoundCluster): boolean => !mayBeInUse;
+const isTemporary = (cluster: FoundCluster): boolean => cluster.isTemporary === true;
 
 async function findOrphanReason(context: ClusterContext, name: string): Promise<OrphanReason | undefined> {
   try {
     const record = await context.records.read(name);
-    if (!record) return { why: `it has a folder, but no record${repairHint(name)}` };
+    if (!record) return { why: 'it has a folder, but no record' };
     const { folder } = context.records.paths.cluster(name);
     if (record.owner && (await probeOwner(record.owner, folder)) !== 'alive')
-      return { why: 'the test that created it has ended', recordId: record.id };
-    if (record.phase !== 'creating') return undefined;
-    // The `up` didn't finish, but the nodes may have started anyway, and been used since.
-    const keepData = record.hasData === true || mayHaveVolumes(await readFolder(context, record));
-    return { why: `its \`up\` did not finish${repairHint(name)}`, keepData, recordId: record.id };
+      return { why: 'the test that created it has ended', record };
+    return record.phase === 'creating' ? { why: 'its `up` did not finish', record } : undefined;
   } catch (error) {
-    if (error instanceof DevclusterError && error.code === 'RECORD_DAMAGED') return { why: error.message };
+    if (error instanceof DevclusterError && error.code === 'RECORD_DAMAGED') return { why: 'its record is damaged' };
     // The record of a newer version, or one that can't be read right now, may belong to a cluster that is in use.
     context.progress.warn(`'${name}' is left alone: ${messageOf(error)}`);
     return undefined;
   }
 }
-
-const repairHint = (name: string) => adaptCommands` (\`devcluster up -c ${name}\` would repair it)`;
 
 async function findVolumeKind(
   context: ClusterContext,
@@ -164,18 +182,6 @@ async function findVolumeKind(
   foundParts: readonly FoundCluster[],
 ): Promise<OrphanedCluster['data']> {
   if (foundParts.some(({ hasVolumes }) => hasVolumes)) return 'Docker volumes';
-  return mayHaveVolumes(await readFolder(context, { name })) ? 'persistent volumes' : 'none';
-}
-
-function readFolder(
-  { records, signal }: ClusterContext,
-  cluster: ClusterRecord | { name: string },
-): Promise<NodeData[]> {
-  return readLocalNodes(cluster, { paths: records.paths, signal });
-}
-
-/** Whether no other command holds the cluster's lock. This takes the lock, and releases it at once. */
-async function isUnlocked({ records }: ClusterContext, name: string): Promise<boolean> {
-  const options = { command: verbatim('devcluster prune'), wait: false, freesSpace: true };
-  return withClusterLock(records.paths, name, options, async () => true).catch(() => false);
+  const nodes = await readLocalNodes({ name }, { paths: context.records.paths, signal: context.signal });
+  return mayHaveVolumes(nodes) ? 'persistent volumes' : 'none';
 }

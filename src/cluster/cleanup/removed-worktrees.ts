@@ -24,5 +24,5 @@ export async function findRemovedWorktrees(records: RecordStore): Promise<Remove
 }
 
 export function describeRemovedWorktree({ name, folder }: RemovedWorktree): string {
-  return adaptCommands`${name}: its worktree ${folder} is gone; \`devcluster down -c ${name}\` removes the cluster and deletes its data.`;
+  return adaptCommands`${name}: its worktree ${folder} is gone; \`devcluster down -c ${name}\` removes the cluster.`;
 }

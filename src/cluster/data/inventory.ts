@@ -1,4 +1,4 @@
-// Reads what a cluster holds: for each node its volumes and its trash, or why they are unknown, and the secrets.
+// Reads what a cluster holds: for each node its volumes and its trash, or why they are unknown.
 // stored-data.ts has the pure functions that answer questions with it.
 
 import { defaultAgentFolder } from '#protocols/mesos/agent-folder';
@@ -17,8 +17,7 @@ import type { PlannedRecord } from '../state/record.ts';
 import { listAgents } from './agents/choose.ts';
 import { readAgentFolder } from './agents/disk.ts';
 import type { Agent, ListOptions } from './agents/types.ts';
-import { createListing, createUnknownListing, type Listing, listFound, mayInclude } from './listing.ts';
-import { createSecretStore } from './secret-store.ts';
+import { createListing, createUnknownListing, listFound, mayInclude } from './listing.ts';
 import {
   type ClusterData,
   listDataIds,
@@ -37,13 +36,9 @@ interface ReadOptions extends ListOptions {
 
 export async function readClusterData(cluster: OpenCluster, options: ReadOptions): Promise<ClusterData> {
   const { record } = cluster;
-  const [nodes, removedNodes, secrets] = await Promise.all([
-    readNodes(cluster, options),
-    readRemovedNodes(record, options),
-    readSecrets(options.paths.cluster(record.name).secretsDir),
-  ]);
+  const [nodes, removedNodes] = await Promise.all([readNodes(cluster, options), readRemovedNodes(record, options)]);
   options.signal.throwIfAborted();
-  return { nodes, removedNodes, secrets };
+  return { nodes, removedNodes };
 }
 
 /** Reads every place that the cluster's removal deletes, with the sizes of the volumes. */
@@ -167,13 +162,4 @@ export async function readLocalNodes(
 function createUnreadableNodes(error: unknown): NodeData {
   const unknown = createUnknownListing(messageOf(error));
   return { node: 'nodes', volumes: unknown, trash: unknown };
-}
-
-function readSecrets(folder: string): Promise<Listing<string>> {
-  return createSecretStore(folder)
-    .list()
-    .then(
-      (secrets) => createListing(secrets.map(({ name }) => name)),
-      (error: unknown) => createUnknownListing(messageOf(error)),
-    );
 }

@@ -1,7 +1,6 @@
 // What a cluster holds, and the questions that commands have about it. inventory.ts does the reading.
 
 import type { TrashEntry } from '#protocols/devcluster/trash';
-import { findVolumeOwner } from '#protocols/marathon/persistence-id';
 import type { RuntimeKind } from '../../config/types.ts';
 import type { AgentContent, StoredVolume } from './agents/types.ts';
 import { createListing, createUnknownListing, type Listing, listFound, mayInclude } from './listing.ts';
@@ -31,8 +30,6 @@ export interface ClusterData {
   removedNodes: readonly RemovedNodeData[];
   /** The nodes of an earlier cluster that may have data. Only a removal looks for them. */
   unrecordedNodes?: readonly UnrecordedNode[];
-  /** The names of the secrets. */
-  secrets: Listing<string>;
 }
 
 export const mayHaveFiles = ({ isEmpty }: Pick<StoredVolume, 'isEmpty'>): boolean => !isEmpty;
@@ -81,24 +78,4 @@ export function listDataIds(
   ];
   for (const listing of [volumes, trash]) if (!listing.isKnown) return createUnknownListing(listing.reason, ids);
   return createListing(ids);
-}
-
-/** Describes the users' data that removing a cluster would delete, in a phrase for each kind. */
-export function describeStoredData(data: ClusterData): string[] {
-  const { nodes } = data;
-  const removedNodes = [...data.removedNodes, ...(data.unrecordedNodes ?? [])];
-  const volumes = nodes.flatMap((node) => listFound(node.volumes)).filter(mayHaveFiles);
-  const volumeIds = [...volumes.map(({ id }) => id), ...removedNodes.flatMap(({ ids }) => listFound(ids))];
-  const entries = nodes.flatMap(({ trash }) => listFound(trash)).filter(isFilled);
-  const namesByPhrase = {
-    'the persistent volumes of': volumeIds.map(findVolumeOwner),
-    'the trash with the data of': entries.map(({ volume }) => findVolumeOwner(volume)),
-    'any persistent volumes and trash on': nodes.flatMap((each) => (listDataIds(each).isKnown ? [] : each.node)),
-    'any persistent volumes and trash on the removed': removedNodes.flatMap(({ node, ids }) =>
-      ids.isKnown ? [] : node,
-    ),
-  };
-  return Object.entries(namesByPhrase).flatMap(([phrase, names]) =>
-    names.length > 0 ? `${phrase} ${[...new Set(names)].sort().join(', ')}` : [],
-  );
 }

@@ -206,7 +206,7 @@ function recordDamagedError(name: string, file: string, why: string): Devcluster
     'RECORD_DAMAGED',
     `The record of '${name}' can't be read: ${why} (${file})`,
     {
-      hint: adaptCommands`Restore that file from a backup if there is one. \`devcluster down -c ${name}\` removes the cluster with all of its data.`,
+      hint: adaptCommands`Restore that file from a backup if there is one. \`devcluster down -c ${name} --yes\` removes the cluster with all of its data.`,
     },
   );
 }

@@ -2,6 +2,7 @@
 // both replace the network, and with it all containers.
 import { adaptCommands } from '#support/command-lines';
 import type { DevclusterError } from '#support/errors';
+import { adviseRecreation } from '#support/recreation-advice';
 import { runStep } from '#support/steps/run-steps';
 import {
   createIsolationError,
@@ -70,8 +71,6 @@ export function assertRouterIsPlanned({ name, config, plan }: ClusterRecord): vo
 export function createProcessClusterError(name: string): DevclusterError {
   return createIsolationError(
     `the tasks of '${name}' are local processes, which share this machine's network`,
-    adaptCommands(
-      'Only a cluster in Docker can be isolated. `devcluster down` deletes this one with its data, and `devcluster up` then creates one there. To keep the data, run `devcluster snapshot save --file data.tar` before, and `devcluster snapshot restore --file data.tar` afterwards',
-    ),
+    `Only a cluster in Docker can be isolated. To move this one there, ${adviseRecreation().replace(/\.$/, '')}`,
   );
 }

@@ -1,6 +1,9 @@
 // The first step of `up`: it checks the configuration against the stored record, and creates the record of a new cluster.
 
 import { chooseComponentEngine } from '../../components/image-sets.ts';
+import { amendError } from '#support/errors';
+import { adviseRecreation } from '#support/recreation-advice';
+import { chooseWording } from '#support/wording';
 import { newMarathonPrincipal } from '../../components/marathon.ts';
 import { resolveEngine } from '../../config/defaults.ts';
 import { isIsolated } from '../../config/isolation.ts';
@@ -47,7 +50,7 @@ export async function prepareRun(context: ClusterContext, options: UpOptions): P
   const keptRecord = storedRecord?.phase === 'kept' ? storedRecord : undefined;
   const previous = keptRecord ? undefined : storedRecord;
   if (isPlanned(previous)) await connectToCluster(context, previous);
-  const registeredAgents = storedRecord && (await validateChange(context, storedRecord, config));
+  const registeredAgents = storedRecord && (await validateChange(storedRecord, config));
   if (storedRecord) await assertMayUseDaemon(context, { ...storedRecord, config }, loaded, storedRecord);
   const dockerNeed = !storedRecord && config.runtime === 'auto' ? await options.findDockerNeed?.() : undefined;
 
@@ -87,11 +90,7 @@ async function assertMayUseDaemon(
 }
 
 /** @returns the flags with which the agents have registered @throws DevclusterError CLUSTER_DIFFERS */
-async function validateChange(
-  context: ClusterContext,
-  stored: ClusterRecord,
-  config: ClusterConfig,
-): Promise<RegisteredAgents | undefined> {
+async function validateChange(stored: ClusterRecord, config: ClusterConfig): Promise<RegisteredAgents | undefined> {
   if (stored.runtime === 'process' && isIsolated(config)) throw createProcessClusterError(stored.name);
   try {
     if (stored.phase === 'kept') assertKeptDataIsUsable(stored, config);
@@ -101,8 +100,8 @@ async function validateChange(
     return registeredAgents;
   } catch (error) {
     if (!(error instanceof NeedsRecreationError)) throw error;
-    const { withRecreationHint } = await import('./recreation-hint.ts');
-    throw await withRecreationHint(context, stored, error);
+    const cli = `${error.hint}\nTo make the change, ${adviseRecreation('this command again')}`;
+    throw amendError(error, { hint: chooseWording({ cli, library: 'Undo that change, or use another name.' }) });
   }
 }
 

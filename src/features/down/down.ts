@@ -1,140 +1,142 @@
-// Carries out `down`: it gathers the findings that `decideDown` needs, and saves and removes a cluster as that decides.
+// The rule of `down`: it saves a snapshot first. If it can't save everything, it keeps the data and fails. --yes skips
+// the snapshot. The rule is the same in a terminal, in a pipe and in CI.
 
 import { withOutcome } from '#support/errors';
-import { fallBackTo } from '#support/ignored-errors';
-import { type ClusterContext, createClusterContext } from '../../cluster/context.ts';
+import { isTerminated } from '#support/processes/aborting-signal';
+import { type ClusterContext, connectToCluster, createClusterContext } from '../../cluster/context.ts';
 import type { DaemonMismatch } from '../../cluster/daemon/mismatch.ts';
-import { type DownOptions, down } from '../../cluster/down.ts';
-import { type ClusterRecord, isPlanned } from '../../cluster/state/record.ts';
+import { listAgents } from '../../cluster/data/agents/choose.ts';
+import { readDataToDelete } from '../../cluster/data/inventory.ts';
+import { mayGetFiles, mayHaveData, mayHaveFiles } from '../../cluster/data/stored-data.ts';
+import { mayHaveUnrecordedData } from '../../cluster/data/unrecorded-data.ts';
+import { down } from '../../cluster/down.ts';
+import { assertOwnStateFolder, type ClusterRecord, isPlanned } from '../../cluster/state/record.ts';
 import { awaitOnInterrupt, type OperationContext } from '../context.ts';
-import { type FinalSnapshotKind, isTerminated, listUnsavedData, type SavedData } from '../snapshots/down-snapshots.ts';
-import { decideDown, needsPreview } from './decide.ts';
-import type { ReadSecretSources } from './internal/preview.ts';
-import type { DownCall, DownDecision, Findings } from './types.ts';
+import type { SavedData } from '../snapshots/final-save.ts';
+import { openHandover } from './handover.ts';
+import { keepUnsourcedSecrets, type ReadSecretSources } from './keep-secrets.ts';
 
-export interface DownPlan {
+export interface DownRequest {
   name: string;
-  call: DownCall;
-  found: Findings;
-  decision: DownDecision;
+  keepsData: boolean;
+  /** Whether --yes is given. */
+  isConfirmed: boolean;
+  /** Whether another checkout uses the cluster. Nobody there has agreed to lose its data, so --yes doesn't count. */
+  isShared: boolean;
+  /** Whether to wait for another command that is changing the cluster. */
+  wait: boolean;
+  readSecretSources?: ReadSecretSources | undefined;
+  /** Words the message for a removal that fails or is interrupted once the data is saved. */
+  describeWayBack(saved: SavedData): string;
 }
-
-export interface SavedRescue extends SavedData {
-  kind: 'saved';
-  snapshotKind: FinalSnapshotKind;
-  /** Whether the snapshots lack some of the data. */
-  isPartial: boolean;
-  /** The project's folder, in which `up` brings the apps back. */
-  folder: string | undefined;
-}
-
-/** What `down` has done to prevent a loss. With `none`, there was no data, or no copy of it was saved. */
-type Rescue = { kind: 'none' } | SavedRescue | { kind: 'kept'; reason: string };
 
 export interface Removal {
   name: string;
   /** Whether there was a cluster, and not only kept data. */
   removed: boolean;
-  rescue: Rescue;
+  /** Whether only the data of an earlier `down --keep-data` was left. */
+  wasKept?: boolean;
+  /** Whether the data stays in place for the next `up`. */
+  isDataKept: boolean;
+  /** Is set if the data is kept because it couldn't be saved. */
+  failure?: { cause: unknown };
+  saved?: SavedData | undefined;
+  /** The secrets that the next `up` gets. */
+  keptSecrets?: string[];
+  /** Whether --yes has deleted the secrets that an earlier `down` had kept. */
+  deletesKeptSecrets?: boolean;
   /** Is set if another Docker daemon has, or may have, parts of the cluster. */
   leftBehind?: DaemonMismatch;
   /** Whether Docker may still have the cluster, since it was unavailable. */
   isUnconfirmed?: boolean;
 }
 
-interface RemovalOptions {
-  /** Whether to wait for another command that is changing the cluster. */
-  wait: boolean;
-  /** Words the message for a removal that fails or is interrupted once the data is saved. */
-  describeWayBack: (saved: SavedRescue) => string;
-}
-
-/** Decides what to announce and to save. It changes nothing. */
-export async function planDown(
-  context: OperationContext,
-  call: DownCall,
-  known: Pick<Findings, 'cluster' | 'isShared' | 'isOfOtherProject'>,
-  readSecretSources?: ReadSecretSources,
-): Promise<DownPlan> {
-  const record = await createClusterContext(context).records.read(known.cluster).catch(fallBackTo(undefined));
-  const found: Findings = { ...known, isTemporary: Boolean(record?.owner) };
-  if (needsPreview(call, found)) {
-    const { fetchPreview } = await import('./internal/preview.ts');
-    Object.assign(found, await fetchPreview(context, found.cluster, readSecretSources));
-  }
-  return { name: found.cluster, call, found, decision: decideDown(call, found) };
-}
-
-/** Removes a cluster, after saving its data if the plan says so. */
-export async function runDown(context: OperationContext, plan: DownPlan, options: RemovalOptions): Promise<Removal> {
-  const { keepsData } = plan.call;
-  const removal: Removal = { name: plan.name, removed: false, rescue: { kind: 'none' } };
+/** Removes a cluster. If its data can't be saved, the result has a `failure`, and the data is kept. */
+export async function runDown(context: OperationContext, request: DownRequest): Promise<Removal> {
+  const { name, keepsData, wait } = request;
+  const removal: Removal = { name, removed: false, isDataKept: keepsData };
   // After SIGTERM, `down --all` must still lock and end its remaining clusters.
-  const signal = !keepsData && isTerminated(context.signal) ? new AbortController().signal : context.signal;
+  const signal = isTerminated(context.signal) ? new AbortController().signal : context.signal;
   const clusters = createClusterContext({ ...context, signal });
-  const remove = async (beforeDeletingData?: DownOptions['beforeDeletingData']) => {
-    removal.removed = await down(clusters, removal.name, {
-      keepData: keepsData,
-      wait: options.wait,
-      beforeDeletingData,
-      onLeftBehind: (mismatch) => Object.assign(removal, { leftBehind: mismatch }),
-      onDockerSkipped: () => Object.assign(removal, { isUnconfirmed: true }),
-    });
-    return removal;
+  let wayBack: string | undefined;
+  const beforeDeletingData = async (record: ClusterRecord | undefined) => {
+    Object.assign(removal, { wasKept: record?.phase === 'kept' }, await rescue(context, clusters, request, record));
+    wayBack = removal.saved && request.describeWayBack(removal.saved);
+    // From here on, Ctrl-C can't keep the data any more.
+    if (wayBack) context.interruptMessages?.add(wayBack);
+    return { keepData: removal.isDataKept };
   };
-  const { snapshot } = plan.decision;
-  if (!snapshot) return remove();
-
-  // `down` runs the save while it holds the cluster's lock. The outcome is also needed if the removal then fails.
-  const progress: { hasBegun?: true; wayBack?: string } = {};
-  const beforeDeletingData = async (record: ClusterRecord | undefined, mismatch?: DaemonMismatch) => {
-    removal.rescue = await rescueData(context, clusters, { plan, snapshot, record, mismatch });
-    progress.hasBegun = true;
-    if (removal.rescue.kind === 'saved') {
-      progress.wayBack = options.describeWayBack(removal.rescue);
-      // From here on, Ctrl-C can't keep the data any more.
-      context.interruptMessages?.add(progress.wayBack);
-    }
-    return { keepData: removal.rescue.kind === 'kept' };
-  };
+  const removing = down(clusters, name, {
+    keepData: keepsData,
+    wait,
+    beforeDeletingData,
+    onLeftBehind: (mismatch) => Object.assign(removal, { leftBehind: mismatch }),
+    onDockerSkipped: () => Object.assign(removal, { isUnconfirmed: true }),
+  });
   try {
-    // The removal is finished too, since the next `down` would save half-deleted volumes as the latest snapshot.
-    return await awaitOnInterrupt(context, remove(beforeDeletingData));
+    // Ctrl-C lets the tasks finish writing, and the removal end: the next `down` would save half-deleted volumes.
+    return Object.assign(removal, { removed: await awaitOnInterrupt(context, removing) });
   } catch (error) {
-    const text = context.signal.aborted && !progress.hasBegun ? 'Nothing was removed.' : progress.wayBack;
-    throw text ? withOutcome(error, text) : error;
+    throw wayBack ? withOutcome(error, wayBack) : error;
   } finally {
-    if (progress.wayBack) context.interruptMessages?.delete(progress.wayBack);
+    if (wayBack) context.interruptMessages?.delete(wayBack);
   }
 }
 
-interface LockedCluster {
-  plan: DownPlan;
-  snapshot: FinalSnapshotKind;
-  record: ClusterRecord | undefined;
-  mismatch: DaemonMismatch | undefined;
-}
-
-async function rescueData(
+/** Saves what the removal would delete. The caller holds the cluster's lock. @throws only after Ctrl-C */
+async function rescue(
   context: OperationContext,
   clusters: ClusterContext,
-  { plan: { call, found, decision }, snapshot, record, mismatch }: LockedCluster,
-): Promise<Rescue> {
-  if (decision.reasonToKeep) return { kind: 'kept', reason: decision.reasonToKeep };
-  const { saveFinalSnapshots, reportUnrecordedData } = await import('../snapshots/final-save.ts');
-  const save = isPlanned(record)
-    ? await saveFinalSnapshots(context, { record, runtime: await clusters.runtime(record.runtime) }, snapshot)
-    : await reportUnrecordedData(context, clusters, found.cluster);
-  const lostDaemon = mismatch?.isDataElsewhere ? mismatch.recorded.address : undefined;
-  const { reasonToKeep, messages } = decideDown(call, { ...found, lostDaemon, save });
-  for (const { level, text } of messages) context.progress[level](text);
-  if (reasonToKeep) {
-    // The cluster keeps its data, so a part of it needn't be kept twice.
-    save.discard();
-    return { kind: 'kept', reason: reasonToKeep };
+  request: DownRequest,
+  record: ClusterRecord | undefined,
+): Promise<Partial<Removal>> {
+  if (record?.owner) return {};
+  const handover = openHandover(context.env, request.name);
+  if (request.isConfirmed && !request.isShared) {
+    const deletesKeptSecrets = (await handover.secrets.list()).length > 0;
+    await handover.remove();
+    return { deletesKeptSecrets };
   }
-  if (!save.hasSnapshot) return { kind: 'none' };
-  await save.removeOlderSnapshots();
-  const isPartial = listUnsavedData(save).length > 0;
-  return { kind: 'saved', ...save.saved, snapshotKind: snapshot, isPartial, folder: save.folder };
+  try {
+    const outcome = await saveVolumes(context, clusters, request, record);
+    if (outcome.isDataKept) return outcome;
+    if (outcome.saved) await handover.create();
+    return { ...outcome, keptSecrets: await keepUnsourcedSecrets(context, request, record, handover.secrets) };
+  } catch (cause) {
+    const { signal } = context;
+    if (isTerminated(signal)) await killNodes(clusters, record);
+    else if (signal.aborted) throw withOutcome(signal.reason, 'Nothing was removed.');
+    return { isDataKept: true, failure: { cause } };
+  }
+}
+
+/** @throws if anything can't be saved */
+async function saveVolumes(
+  context: OperationContext,
+  clusters: ClusterContext,
+  { name, isShared }: DownRequest,
+  record: ClusterRecord | undefined,
+): Promise<Pick<Partial<Removal>, 'saved' | 'isDataKept'>> {
+  if (!isPlanned(record)) {
+    if (await mayHaveUnrecordedData(clusters, name)) throw new Error('Its record is missing or damaged');
+    return {};
+  }
+  const cluster = await connectToCluster(clusters, record);
+  const { paths } = clusters.records;
+  const data = await readDataToDelete(cluster, { paths, signal: clusters.signal });
+  if (!mayHaveData(data, record.phase === 'stopped' || record.phase === 'kept' ? mayHaveFiles : mayGetFiles)) return {};
+  // The other checkout's next `up` finds kept data, and the volumes of upstream agents, where it has left them.
+  const isUpstream = !listAgents({ ...cluster, plan: record.plan }).every((agent) => agent.keepsDestroyedVolumes);
+  if (isShared && (record.phase === 'kept' || isUpstream)) return { isDataKept: true };
+  await assertOwnStateFolder(paths);
+  // Most clusters have no data, so the save is only loaded now.
+  const { saveFinalSnapshots } = await import('../snapshots/final-save.ts');
+  return { saved: await saveFinalSnapshots(context, cluster, { data, isShared }) };
+}
+
+/** SIGKILL may follow SIGTERM before tasks have had their time. The removal ends a node that can't be killed here. */
+async function killNodes(clusters: ClusterContext, record: ClusterRecord | undefined): Promise<void> {
+  if (!isPlanned(record) || record.phase === 'kept') return;
+  const runtime = await clusters.runtime(record.runtime);
+  await Promise.allSettled(record.plan.nodes.map((node) => runtime.kill(record.plan, node)));
 }

@@ -21,6 +21,8 @@ import type { ClusterConfig } from '../../config/types.ts';
 import { componentsIn } from '../../topology/services.ts';
 import type { OperationContext } from '../context.ts';
 import { readListedApps } from '../deploy/listed-apps.ts';
+import { openHandover } from '../down/handover.ts';
+import { resumeAfterDown } from '../down/resume.ts';
 import type { GitReader } from '../outdated/types.ts';
 import { retryWhenUnlocked } from '../rollout/retry-when-unlocked.ts';
 import { type Deployed, type DeployOptions, runDeployment } from '../rollout/run-deployment.ts';
@@ -69,7 +71,10 @@ export async function bringUp(
   const cluster = { ...started, outcome: firstAttempt.outcome };
   const interruptEffect = context.cleansUp && !options.keepFailed ? describeUndo(cluster.existing) : undefined;
   const phase: DeployPhase = { context: { ...context, interruptEffect }, cluster, loaded, logsInstanceChanges };
+  let isResumed = false;
   try {
+    if (!cluster.record.owner) await resumeAfterDown(context, started);
+    isResumed = !cluster.record.owner;
     if (!isRetry) await copyMainCheckoutSecrets(phase);
     if (!loaded.isRecorded && !isRetry) await storeSecretsOrWarn(phase);
     await finishInterruptedSnapshot(context, cluster);
@@ -81,6 +86,9 @@ export async function bringUp(
     if (context.signal.aborted && !options.keepFailed) await undoInterruptedUp(phase);
     else await deferSamples(phase);
     throw error;
+  } finally {
+    // An interrupt may have removed the new cluster with its copy of the secrets.
+    if (isResumed && !context.signal.aborted) await openHandover(context.env, cluster.record.name).remove();
   }
 }
 
@@ -117,8 +125,9 @@ async function loadConfiguredProject(
 async function copyMainCheckoutSecrets({ context, cluster }: DeployPhase): Promise<void> {
   const { worktreeOf } = cluster.record;
   if (!worktreeOf || cluster.outcome !== 'created' || cluster.existing === 'data') return;
-  const { copySecretsFrom } = await import('../secrets/cluster-secrets.ts');
-  await copySecretsFrom(context, worktreeOf, cluster);
+  const { copySecretsFrom, openSecretStore } = await import('../secrets/cluster-secrets.ts');
+  for (const store of [openSecretStore(context, worktreeOf), openHandover(context.env, worktreeOf).secrets])
+    await copySecretsFrom(context, { store, origin: `from '${worktreeOf}'` }, cluster);
 }
 
 async function storeSecretsOrWarn({ context, cluster, loaded }: DeployPhase): Promise<void> {

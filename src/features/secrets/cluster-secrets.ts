@@ -46,19 +46,19 @@ export async function storeSecrets(
   return { sources, store, problems };
 }
 
-/** Gives a cluster a copy of another cluster's secrets. */
+/**
+ * Gives a cluster a copy of the secrets that it lacks.
+ * @param origin follows the number of secrets in the message
+ */
 export async function copySecretsFrom(
   context: OperationContext,
-  sourceName: string,
+  { store, origin }: { store: SecretStore; origin: string },
   { record, runtime }: OpenCluster,
 ): Promise<void> {
-  const { length } = await copyMissingSecrets(
-    openSecretStore(context, sourceName),
-    openSecretStore(context, record.name),
-  );
+  const { length } = await copyMissingSecrets(store, openSecretStore(context, record.name));
   if (length === 0) return;
   await runtime.copyFilesToNodes?.(record.plan);
-  context.progress.note(`Copied ${length === 1 ? '1 secret' : `${length} secrets`} from '${sourceName}'.`);
+  context.progress.note(`Copied ${length === 1 ? '1 secret' : `${length} secrets`} ${origin}.`);
 }
 
 /** @throws DevclusterError usage / SECRET_NOT_TEXT for a variable whose secret has other bytes than text */

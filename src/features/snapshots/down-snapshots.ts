@@ -1,58 +1,58 @@
-// The kinds and names of the snapshots that one run of `down` saves, and the outcome of that save.
+// The snapshots that `down` has saved: their names, and which of them a cluster keeps.
 
-import { findAbortingSignal } from '#support/processes/aborting-signal';
-
-/** A `lasting` snapshot is named `down-…`, and so is a `shared` one, which is for another checkout. `undo-…` expires. */
-export type FinalSnapshotKind = 'lasting' | 'shared' | 'expiring';
-
-/** A cluster keeps the snapshots of this many runs of `down`. */
-export const keptRuns = 3;
+import { existsSync } from 'node:fs';
+import type { OperationContext } from '../context.ts';
+import type { Manifest } from './internal/manifest.ts';
+import { readManifests } from './list.ts';
+import type { SnapshotStore } from './store.ts';
 
 export const finalSnapshotPrefix = 'down-';
-export const expiringSnapshotPrefix = 'undo-';
 /** A snapshot of one removal in the trash has the name of its run, this text, and the removal's id. */
 export const trashInfix = '-trash-';
 
-export interface SavedData {
-  /** The snapshot with the volumes. */
-  snapshot: string | undefined;
-  /** Each of these has one removal from the trash. */
-  trashSnapshots: string[];
-  bytes: number;
+/** A cluster keeps the snapshots of this many runs of `down`. */
+const keptRuns = 3;
+
+type Header = Pick<Manifest, 'createdAt' | 'cluster' | 'isAutomatic' | 'undo'>;
+
+/**
+ * Lists the snapshots that `down` has saved of a cluster, the newest first. Releases up to 0.13.0 named some `undo-…`.
+ * A copy under another name is the user's own.
+ */
+export async function listSnapshotsOfDown(store: SnapshotStore, cluster: string) {
+  return (await readManifests(store)).filter(
+    (each) => /^(down|undo)-/.test(each.name) && each.cluster === cluster && (each.isAutomatic || each.undo),
+  );
 }
 
-export function listSavedSnapshots({ snapshot, trashSnapshots }: SavedData): string[] {
-  return snapshot ? [snapshot, ...trashSnapshots] : trashSnapshots;
+/**
+ * Selects the snapshots that a new run of `down` displaces. Runs that were saved for another checkout count separately,
+ * and so do the runs of each checkout that still exists, so that nobody's `down` drops somebody else's data.
+ * @param snapshots includes the new ones; the snapshots of one run have the same time
+ */
+export function selectObsoleteSnapshots<T extends Header>(
+  snapshots: readonly T[],
+  latest: Header,
+  folderExists: (folder: string) => boolean,
+): T[] {
+  const isOfSameCheckout = ({ undo }: Header) =>
+    undo !== undefined &&
+    (undo.folder === latest.undo?.folder || (undo.folder !== undefined && !folderExists(undo.folder)));
+  const candidates = snapshots.filter((each) => (latest.isAutomatic ? each.isAutomatic : isOfSameCheckout(each)));
+  // The new run is kept even if the clock was set back.
+  const earlierTimes = candidates.map(({ createdAt }) => createdAt).filter((time) => time !== latest.createdAt);
+  const keptTimes = [...new Set(earlierTimes)].sort().slice(1 - keptRuns);
+  return candidates.filter(({ createdAt }) => createdAt !== latest.createdAt && !keptTimes.includes(createdAt));
 }
 
-/** `data` names what isn't saved, within a sentence. */
-export interface SaveFailure {
-  data: string;
-  reason: string;
+export async function removeObsoleteSnapshots(
+  { progress }: OperationContext,
+  store: SnapshotStore,
+  latest: Header,
+): Promise<void> {
+  const snapshots = await listSnapshotsOfDown(store, latest.cluster);
+  for (const { name } of selectObsoleteSnapshots(snapshots, latest, existsSync)) {
+    store.remove(name);
+    progress.note(`The snapshot ${name} is removed, since there are ${keptRuns} newer ones.`);
+  }
 }
-
-/** What a save has achieved, or is expected to achieve. */
-export interface SaveOutcome {
-  hasSnapshot: boolean;
-  /** Names the data that no snapshot can hold, each within a sentence. */
-  gaps: readonly string[];
-  /** The data that couldn't be read or written. */
-  failures: readonly SaveFailure[];
-  /** Is set if Marathon knows that the nodes which can't be read have no app's data. */
-  hasNoAppData?: boolean;
-  /** Is set if SIGTERM or SIGHUP has cut the save short. */
-  isTerminated?: boolean;
-}
-
-export function createFailedSave(reason: string): SaveOutcome {
-  return { hasSnapshot: false, gaps: [], failures: [{ data: 'the data', reason }] };
-}
-
-export function listUnsavedData({ failures, gaps }: SaveOutcome): string[] {
-  return [...failures.map(({ data }) => data), ...gaps];
-}
-
-export const describeGaps = (gaps: readonly string[]): string => `Snapshots can't cover ${gaps.join(', nor ')}`;
-
-/** Ctrl-C comes from a person who wants the cluster back. The other signals come from a program that wants it ended. */
-export const isTerminated = (signal: AbortSignal): boolean => (findAbortingSignal(signal) ?? 'SIGINT') !== 'SIGINT';

@@ -6,24 +6,15 @@
 import { withOutcome } from '#support/errors';
 import { type NodeTrash, readTrashes } from '../../cluster/data/trash.ts';
 import { warnOfMissedVolumes } from '../../cluster/nodes/missed-volumes.ts';
-import type { Journal, JournalSwap } from '../../cluster/state/snapshot-journal.ts';
+import type { Journal } from '../../cluster/state/snapshot-journal.ts';
 import { warnOfDueJobs } from '../jobs/prepare-record.ts';
 import { listRemovals } from '../trash/content.ts';
 import { describeEvictions } from '../trash/evictions.ts';
 import { hasData } from '../trash/removals.ts';
 import { type SnapshotReader, withSnapshotFile } from './internal/file.ts';
-import {
-  closeJournal,
-  type Finished,
-  finishEarlierCommand,
-  runToEnd,
-  runUndoably,
-  setInterruptMessage,
-  withLockedApps,
-} from './internal/recovery.ts';
+import { type Finished, finishEarlierCommand, withStoppedWriters } from './internal/recovery.ts';
 import { type AppSelector, planSnapshotRestore, type SnapshotRestorePlan } from './internal/restore-plan.ts';
-import { startApps, stopApps, throwChangedError, waitUntilRunning } from './internal/stop-and-start-apps.ts';
-import { discardOnStagingNodes, swapVolumes } from './internal/swap.ts';
+import { throwChangedError, waitUntilRunning } from './internal/stop-and-start-apps.ts';
 import { assertSnapshotFits, type Source, unpackSnapshot } from './internal/unpack.ts';
 import type { Session } from './session.ts';
 import { describeRestored, listRestoredApps, type RestoredApp } from './undo.ts';
@@ -78,7 +69,6 @@ export async function restoreSnapshot(
   });
 }
 
-/** Until `commitToSwap`, a failure, Ctrl-C or a kill undoes the restore. After it, `finishJournal` completes it. */
 async function replaceData(
   session: Session,
   plan: SnapshotRestorePlan,
@@ -86,25 +76,14 @@ async function replaceData(
 ): Promise<{ finished: Finished; omitted: number }> {
   const stagingNodes = [...new Set(plan.replacements.map(({ node }) => node))];
   const first: Journal = { command: 'restore', apps: [], stagingNodes };
-  const ids = plan.apps.map(({ id }) => id);
-  if (ids.length === 0) return { finished: { journal: first, apps: [], started: [] }, omitted: 0 };
+  if (plan.apps.length === 0) return { finished: { journal: first, apps: [], started: [] }, omitted: 0 };
   assertSnapshotFits(plan, source.reader);
-  return withLockedApps(session, 'restore', ids, async () => {
-    const { journal, omitted } = await runUndoably(session, first, async () => {
-      const omitted = await unpackSnapshot(session, plan, source);
-      const stopped = await stopApps(session, first, plan.apps);
-      return { journal: commitToSwap(session, stopped, plan, source), omitted };
-    });
-    const finished = await runToEnd(session, journal, async (uninterruptible) => {
-      const stopped = await swapVolumes(uninterruptible, journal, journal.swap);
-      const uncleanNodes = await discardOnStagingNodes(uninterruptible, journal);
-      const started = await startApps(uninterruptible, stopped);
-      closeJournal(uninterruptible, uncleanNodes);
-      return { journal, apps: stopped.map(({ app }) => app.id), started };
-    });
-    setInterruptMessage(session, finished);
-    return { finished, omitted };
+  const { result: omitted, finished } = await withStoppedWriters(session, first, plan.apps, async (stopWriters) => {
+    const omitted = await unpackSnapshot(session, plan, source);
+    commitToSwap(session, await stopWriters(), plan, source);
+    return omitted;
   });
+  return { finished, omitted };
 }
 
 /** Adds the swap to the journal, with all that a later command needs to carry it out. */
@@ -113,12 +92,11 @@ function commitToSwap(
   stopped: Journal,
   { replacements, labels }: SnapshotRestorePlan,
   { reader }: Source,
-): Journal & { swap: JournalSwap } {
+): void {
   session.context.signal.throwIfAborted();
   const volumes = replacements.map(({ app, node, volume }) => ({ app, node, volume }));
-  const journal = { ...stopped, swap: { snapshot: reader.manifest.id, replacedAt: Date.now(), volumes, labels } };
-  session.journal.write(journal);
-  return journal;
+  const swap = { snapshot: reader.manifest.id, replacedAt: Date.now(), volumes, labels };
+  session.journal.write({ ...stopped, swap });
 }
 
 /** Whether finishing an interrupted command has just done this restore. Another would hide the former data in the trash. */

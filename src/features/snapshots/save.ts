@@ -8,25 +8,24 @@ import { formatByteSize } from '#support/text/byte-size';
 import { listAgents } from '../../cluster/data/agents/choose.ts';
 import { warnOfMissedVolumes } from '../../cluster/nodes/missed-volumes.ts';
 import type { Journal } from '../../cluster/state/snapshot-journal.ts';
+import { statePaths } from '../../runtime/paths.ts';
 import { assertNoneUnavailable } from '../volumes/nodes.ts';
 import { describeEntries } from './internal/catalog-entries.ts';
-import { copyApps, sumBytes } from './internal/copy-apps.ts';
+import { type AppToCopy, copyApps, sumBytes } from './internal/copy-apps.ts';
 import { describeIrregularFile, type SnapshotWriter } from './internal/file.ts';
-import { describeUncovered, isPersistentVolume, type UncoveredData, type VolumeApp } from './internal/inventory.ts';
-import { createManifestHeader, type Manifest, type ManifestHeader, type SavedApp } from './internal/manifest.ts';
-import { type SnapshotTarget, savedOutcome, writeSnapshot } from './internal/publish.ts';
-import { finishEarlierCommand } from './internal/recovery.ts';
+import { describeUncovered, isPersistentVolume, type UncoveredData } from './internal/inventory.ts';
+import { createManifestHeader, type ManifestHeader } from './internal/manifest.ts';
+import { type SnapshotTarget, writeSnapshot } from './internal/publish.ts';
+import { finishEarlierCommand, withStoppedWriters } from './internal/recovery.ts';
 import {
   findStoppedApps,
   startApps,
-  stopApps,
   throwChangedError,
   waitForOtherDeployments,
   waitUntilRunning,
 } from './internal/stop-and-start-apps.ts';
 import {
   type ClusterVolumes,
-  createByteCounter,
   createUncoveredError,
   fetchInventory,
   formatUpstreamHint,
@@ -49,30 +48,39 @@ export interface Saved {
   uncovered: UncoveredData[];
 }
 
+const savedOutcome = 'The snapshot is saved.';
+
 /**
- * The caller holds the cluster's lock. After a failure or Ctrl-C, `writeSnapshot` starts the stopped apps again.
+ * The caller holds the cluster's lock.
  * @throws DevclusterError that says what became of the apps
  */
 export async function saveSnapshot(session: Session, request: SaveRequest): Promise<Saved> {
-  const { progress, signal } = session.context;
   const { path, header = createManifestHeader({ cluster: session.destination.name }) } = request;
   await finishEarlierCommand(session);
   if (existsSync(path)) request.onExisting?.();
   const inventory = await checkVolumes(session, request);
-  const content = { apps: inventory.apps.map(({ id }) => id), bytes: sumBytes(inventory.apps) };
-  const bytes = await writeSnapshot(session, request, content, async (writer, first) => {
-    const entries = await describeEntries(session, inventory);
-    const journal = await stopApps(session, first, inventory.apps);
-    const copy = async (step: StepHandle) => {
-      const apps = await copyVolumes(session, { inventory, entries, writer }, step);
-      const bytes = await startAppsWhileFlushing(session, journal, writer, { ...header, apps });
-      step.setResult(formatByteSize(bytes));
-      return bytes;
-    };
-    return runStep(progress, 'copy the volumes', copy, { signal });
-  });
-  await waitUntilHealthyAgain(session, inventory.apps);
-  return { createdAt: header.createdAt, bytes, apps: content.apps, uncovered: inventory.uncovered };
+  const entries = await describeEntries(session, inventory);
+  const apps = inventory.apps.map(({ id, instances, holders }) => ({
+    id,
+    running: instances,
+    holders,
+    entry: entries.get(id),
+  }));
+  const owner = { paths: statePaths(session.context.env), cluster: session.destination.name };
+  let bytes: number | undefined;
+  try {
+    await withStoppedWriters(session, { command: 'save', apps: [] }, inventory.apps, async (stopWriters) => {
+      const fill = async (writer: SnapshotWriter) => copyVolumes(session, await stopWriters(), writer, header, apps);
+      bytes = await writeSnapshot(owner, { ...request, expectedBytes: sumBytes(apps) }, fill);
+    });
+    // An app that was failing before the snapshot isn't expected to work now.
+    const healthyIds = inventory.apps.flatMap(({ id, instances, isHealthy }) => (isHealthy && instances > 0 ? id : []));
+    await waitUntilRunning(session, healthyIds);
+  } catch (error) {
+    // Starting the apps again can fail after the file is complete, and the user must learn that it exists.
+    throw bytes === undefined ? error : withOutcome(error, savedOutcome);
+  }
+  return { createdAt: header.createdAt, bytes: bytes!, apps: apps.map(({ id }) => id), uncovered: inventory.uncovered };
 }
 
 async function checkVolumes(session: Session, request: SaveRequest): Promise<ClusterVolumes> {
@@ -103,49 +111,27 @@ function throwNothingToSave(session: Session, { nodes }: ClusterVolumes): never 
   });
 }
 
-interface Copy {
-  inventory: ClusterVolumes;
-  /** Describes the data of the apps that are from the catalog. */
-  entries: Map<string, SavedApp['entry']>;
-  writer: SnapshotWriter;
-}
-
-function copyVolumes(
-  { context, destination }: Session,
-  { inventory, entries, writer }: Copy,
-  step: StepHandle,
-): Promise<SavedApp[]> {
-  const countBytes = createByteCounter(step, sumBytes(inventory.apps));
-  const agents = new Map(listAgents(destination.cluster, context.signal).map((agent) => [agent.node.name, agent]));
-  const apps = inventory.apps.map(({ id, instances, holders }) => ({
-    id,
-    running: instances,
-    holders,
-    entry: entries.get(id),
-  }));
-  return copyApps(writer, apps, ({ node, id }) => countBytes(agents.get(node)!.packVolume(id)));
-}
-
 /** @returns the size of the complete file @throws DevclusterError if an app hasn't stayed stopped during the copy */
-async function startAppsWhileFlushing(
+function copyVolumes(
   session: Session,
   journal: Journal,
   writer: SnapshotWriter,
-  manifest: Manifest,
+  header: ManifestHeader,
+  appsToCopy: readonly AppToCopy[],
 ): Promise<number> {
-  const stopped = await findStoppedApps(session, journal);
-  for (const { id } of manifest.apps) if (!stopped.some(({ app }) => app.id === id)) throwChangedError(id);
-  // If the start fails, it is repeated when the journal is finished.
-  const starting = startApps(session, stopped).catch(() => {});
-  return writer.finish(manifest).finally(() => starting);
-}
-
-/** An app that was failing before the snapshot isn't expected to work now. */
-async function waitUntilHealthyAgain(session: Session, apps: readonly VolumeApp[]): Promise<void> {
-  const ids = apps.filter(({ instances, isHealthy }) => isHealthy && instances > 0).map(({ id }) => id);
-  await waitUntilRunning(session, ids).catch((error: unknown) => {
-    throw withOutcome(error, savedOutcome);
-  });
+  const { progress, signal } = session.context;
+  const agents = new Map(listAgents(session.destination.cluster, signal).map((agent) => [agent.node.name, agent]));
+  const copy = async (step: StepHandle) => {
+    const apps = await copyApps(writer, appsToCopy, ({ node, id }) => agents.get(node)!.packVolume(id), step);
+    const stopped = await findStoppedApps(session, journal);
+    for (const { id } of apps) if (!stopped.some(({ app }) => app.id === id)) throwChangedError(id);
+    // The apps start while the file is flushed. If the start fails, it is repeated when the journal is finished.
+    const starting = startApps(session, stopped).catch(() => {});
+    const bytes = await writer.finish({ ...header, apps }).finally(() => starting);
+    step.setResult(formatByteSize(bytes));
+    return bytes;
+  };
+  return runStep(progress, 'copy the volumes', copy, { signal });
 }
 
 /** The finished snapshot is renamed to this path, which must not replace a device or a link. */

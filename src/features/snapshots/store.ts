@@ -1,13 +1,13 @@
 // The named snapshots of a project: one file each, in a folder that outlives the project's clusters.
 import { existsSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
 import { listFolderIfExists, removeEmptyFolders } from '#support/files/file-io';
 import type { Variables } from '#support/processes/variables';
 import { findClosestWord } from '#support/text/closest-word';
 import { toStateFolderError } from '../../cluster/state/record.ts';
-import { checkClusterName } from '../../config/names.ts';
+import { clusterNamePattern } from '../../config/names.ts';
 import { statePaths } from '../../runtime/paths.ts';
 
 const namePattern = /^(?!-)[A-Za-z0-9._-]{1,100}$/;
@@ -26,28 +26,19 @@ export interface SnapshotStore {
   remove(name: string): void;
 }
 
-/** @param project the name of the cluster, or of the main checkout's cluster in a worktree */
-export function openSnapshotStore(env: Variables, project: string): SnapshotStore {
-  return openFolder(env, statePaths(env).snapshotsDir(project), project);
-}
-
-/** Opens the snapshots that `down` saves where scripts may call it. expiry.ts deletes them. */
-export function openExpiringStore(env: Variables, cluster: string): SnapshotStore {
-  return openFolder(env, join(statePaths(env).expiringSnapshotsDir, checkClusterName(cluster)), cluster);
-}
-
-function openFolder(env: Variables, folder: string, project: string): SnapshotStore {
-  const pathOf = (name: string) => join(folder, `${checkName(name)}${extension}`);
-  const listNames = () => {
-    try {
-      return listFolderIfExists(folder)
-        .flatMap((file) => (file.endsWith(extension) ? file.slice(0, -extension.length) : []))
-        .filter((name) => namePattern.test(name))
-        .sort();
-    } catch (error) {
-      throw toStateFolderError(error, folder);
-    }
+/**
+ * @param project the name of the cluster, or of the main checkout's cluster in a worktree
+ * @param cluster the cluster whose snapshots named `undo-…` are read too
+ */
+export function openSnapshotStore(env: Variables, project: string, cluster = project): SnapshotStore {
+  const paths = statePaths(env);
+  const folder = paths.snapshotsDir(project);
+  const folders = [folder, paths.undoSnapshotsDir(cluster)];
+  const pathOf = (name: string) => {
+    const files = folders.map((each) => join(each, `${checkName(name)}${extension}`));
+    return files.find(existsSync) ?? files[0]!;
   };
+  const listNames = () => [...new Set(folders.flatMap(listNamesIn))].sort();
   return {
     folder,
     pathOf,
@@ -73,10 +64,27 @@ function openFolder(env: Variables, folder: string, project: string): SnapshotSt
       }
     },
     remove(name) {
-      if (existsSync(pathOf(name))) rmSync(pathOf(name), { force: true });
-      removeEmptyFolders(folder, statePaths(env).root);
+      const path = pathOf(name);
+      if (existsSync(path)) rmSync(path, { force: true });
+      removeEmptyFolders(dirname(path), paths.root);
     },
   };
+}
+
+/** Lists the projects that have a folder of snapshots. */
+export function listProjectsWithSnapshots(env: Variables): string[] {
+  const names = statePaths(env).snapshotRoots.flatMap((root) => listFolderIfExists(root));
+  return [...new Set(names)].filter((name) => clusterNamePattern.test(name)).sort();
+}
+
+function listNamesIn(folder: string): string[] {
+  try {
+    return listFolderIfExists(folder)
+      .flatMap((file) => (file.endsWith(extension) ? file.slice(0, -extension.length) : []))
+      .filter((name) => namePattern.test(name));
+  } catch (error) {
+    throw toStateFolderError(error, folder);
+  }
 }
 
 /** Formats a time as `2026-03-01 14:05:09`. */

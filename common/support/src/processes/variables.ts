@@ -5,3 +5,8 @@ export type Variables = Readonly<Record<string, string | undefined>>;
 export function isInCi(env: Variables): boolean {
   return !['', '0', 'false'].includes((env.CI ?? '').toLowerCase());
 }
+
+/** VS Code's dev containers and Codespaces set these variables. */
+export function isInDevContainer(env: Variables): boolean {
+  return env.REMOTE_CONTAINERS === 'true' || env.CODESPACES === 'true';
+}

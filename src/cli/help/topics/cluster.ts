@@ -21,17 +21,17 @@ export const clusterTopics = {
     page: 'start/concepts.md',
   },
   down: {
-    description: 'Removes the cluster with its apps, secrets and persistent volumes. Snapshots are kept.',
+    description: 'Removes the cluster with its apps and persistent volumes. Snapshots are kept.',
     examples: {
       'Remove the cluster, after saving a snapshot of its data': 'devcluster down',
       'Remove the cluster, but keep its data for the next start': 'devcluster down --keep-data',
+      'Delete everything, as at the end of a CI job': 'devcluster down --yes',
     },
     notes: [
-      "`down` saves a snapshot first, unless you pass --yes or a script runs it in CI. If it can't, it keeps the data " +
-        'in a terminal, and elsewhere deletes it after a warning.',
-      'In a terminal, it names what it deletes, and counts down 5 seconds for Ctrl-C. --json and --quiet skip that.',
+      "`down` saves a snapshot first. If it can't save everything, it keeps the data and fails. `--yes` skips the snapshot.",
+      'Secrets that have no source in devcluster.yml stay for the next `up`, until a `down --yes`.',
     ],
-    yesSummary: 'skip the snapshot and the countdown',
+    yesSummary: 'skip the snapshot, and delete the secrets too',
     page: 'data/removing-a-cluster.md',
   },
   stop: {
@@ -143,7 +143,8 @@ export const clusterTopics = {
     },
     notes: [
       'A cluster is a leftover if it never became ready, if its test has ended, or if its record is damaged or ' +
-        'lost. `prune` names the clusters of removed git worktrees, stopped dev containers and CI jobs that may still run, but keeps them.',
+        'lost. `prune` keeps data that `up` could bring back, except that of tests and ended CI jobs. It deletes no snapshot.',
+      'It names the clusters of removed git worktrees and of CI jobs that may still run, but keeps them.',
       'Other clusters keep their running tasks and persistent volumes, but lose the output of ended tasks. ' +
         'Without a terminal, sandboxes are only removed with --yes.',
     ],

@@ -1,6 +1,9 @@
 // Copies the volumes of apps into a snapshot's file, whether they come from agents, from disks or from the trash.
 
+import { DevclusterError, messageOf } from '#support/errors';
+import type { StepHandle } from '#support/steps/run-steps';
 import type { VolumeHolder } from '../../volumes/nodes.ts';
+import { createByteCounter } from '../session.ts';
 import type { SnapshotWriter } from './file.ts';
 import type { SavedApp, SavedVolume } from './manifest.ts';
 
@@ -24,14 +27,31 @@ export async function copyApps(
   writer: SnapshotWriter,
   apps: readonly AppToCopy[],
   pack: VolumePacker,
+  step: StepHandle,
 ): Promise<SavedApp[]> {
+  const countBytes = createByteCounter(step, sumBytes(apps));
+  const read: VolumePacker = async function* (volume) {
+    try {
+      yield* pack(volume);
+    } catch (error) {
+      if (error instanceof DevclusterError) throw error;
+      throw new Error(`Reading the data of ${volume.app} on ${volume.node} failed: ${messageOf(error)}`, {
+        cause: error,
+      });
+    }
+  };
   const savedApps: SavedApp[] = [];
   for (const { id: app, running, holders, entry } of apps) {
     const instances: SavedApp['instances'] = [];
     for (const holder of holders) {
       const volumes: SavedVolume[] = [];
       for (const { id, name, bytes } of holder.volumes)
-        volumes.push({ id, name, bytes, ...(await writer.addVolume(pack({ app, node: holder.node, id }))) });
+        volumes.push({
+          id,
+          name,
+          bytes,
+          ...(await writer.addVolume(countBytes(read({ app, node: holder.node, id })))),
+        });
       instances.push({ volumes });
     }
     savedApps.push({ id: app, running, instances, entry });

@@ -101,7 +101,7 @@ function listUnusedVolumes(nodes: readonly AgentVolumes[]): StopTimes {
   return Object.fromEntries(unused.map(({ id }) => [id, 0]));
 }
 
-export function listUncoveredMounts({ id: app, definition }: ScalableApp): UncoveredData[] {
+function listUncoveredMounts({ id: app, definition }: ScalableApp): UncoveredData[] {
   const onOtherDisks = declaredVolumes(definition).filter(({ isOnRootDisk }) => !isOnRootDisk);
   return [
     ...listWritableMounts({ ...definition }).map((mount) => ({ app, ...mount })),

@@ -37,8 +37,8 @@ export const manifestSchema = z.object({
   cluster: text,
   /** Whether `down` has saved the snapshot for another checkout, which lets newer ones of that kind replace it. */
   isAutomatic: z.boolean(),
-  /** Is set if `down` has saved the snapshot for its own user. Release 0.7.0 ignores it, and so never replaces it. */
-  undo: z.optional(z.object({ folder: z.optional(z.string()), isOfStoppedNodes: z.optional(z.boolean()) })),
+  /** Is set if `down` has saved the snapshot for its own user. `folder` is that user's project. */
+  undo: z.optional(z.object({ folder: z.optional(z.string()) })),
   apps: z.array(appSchema),
 });
 

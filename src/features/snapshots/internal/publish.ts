@@ -1,12 +1,12 @@
 // Writes a snapshot's file under a temporary name, and gives it its real name once it is complete.
 import { existsSync, linkSync, renameSync, statfsSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { DevclusterError, messageOf, systemCode, valueOr, withOutcome } from '#support/errors';
+import { DevclusterError, messageOf, systemCode } from '#support/errors';
 import { findNearestExisting, makeFolder } from '#support/files/file-io';
-import type { Journal } from '../../../cluster/state/snapshot-journal.ts';
-import { assertFreeSpace, type Session } from '../session.ts';
+import { openJournal, removePartialSnapshot } from '../../../cluster/state/snapshot-journal.ts';
+import type { StatePaths } from '../../../runtime/paths.ts';
+import { assertFreeSpace } from '../session.ts';
 import { createSnapshotWriter, type SnapshotWriter } from './file.ts';
-import { finishJournal, runToEnd, runUndoably, withLockedApps } from './recovery.ts';
 
 export interface SnapshotTarget {
   path: string;
@@ -14,62 +14,42 @@ export interface SnapshotTarget {
   onExisting?: () => void;
 }
 
-export const savedOutcome = 'The snapshot is saved.';
-
 /**
- * @param content `apps` are locked meanwhile, and `bytes` is the expected size
+ * The caller holds the cluster's lock. The journal names the partial file in case of a kill, and keeps whatever else it has.
  * @param fill writes the whole content, and returns the file's size
+ * @throws DevclusterError DISK_FULL or FILE_NOT_WRITABLE
  */
 export async function writeSnapshot(
-  session: Session,
-  target: SnapshotTarget,
-  content: { apps: readonly string[]; bytes: number },
-  fill: (writer: SnapshotWriter, journal: Journal) => Promise<number>,
-): Promise<number> {
-  const { path } = target;
-  assertSpaceForFile(path, content.bytes);
-  const partialFile = locatePartialFile(path, session.destination.name);
-  const journal: Journal = { command: 'save', apps: [], partialFile };
-  let isSaved = false;
-  try {
-    return await withLockedApps(session, 'save', content.apps, async () => {
-      const write = () => writeAndPublish(partialFile, target, (writer) => fill(writer, journal));
-      const bytes = await runUndoably(session, journal, write);
-      isSaved = true;
-      await runToEnd(session, valueOr(session.journal.read, undefined) ?? journal, finishJournal);
-      return bytes;
-    });
-  } catch (error) {
-    // Starting the apps again can fail after the file is complete, and the user must learn that it exists.
-    throw isSaved ? withOutcome(error, savedOutcome) : error;
-  }
-}
-
-/** @throws DevclusterError DISK_FULL */
-export function assertSpaceForFile(path: string, bytes: number): void {
-  const folder = findNearestExisting(dirname(path));
-  const { bavail, bsize } = statfsSync(folder);
-  assertFreeSpace(bytes, bavail * bsize, `the disk of ${folder}`);
-}
-
-/** The clusters of several worktrees may save under the same name at once. */
-export const locatePartialFile = (path: string, cluster: string): string => `${path}.${cluster}.partial`;
-
-/** The caller has put the partial file into the journal, and removes it afterwards. @returns the result of `fill` */
-export async function writeAndPublish(
-  partialFile: string,
-  target: SnapshotTarget,
+  { paths, cluster }: { paths: StatePaths; cluster: string },
+  target: SnapshotTarget & { expectedBytes: number },
   fill: (writer: SnapshotWriter) => Promise<number>,
 ): Promise<number> {
+  const { path } = target;
+  assertSpaceForFile(path, target.expectedBytes);
+  // The clusters of several worktrees may save under the same name at once.
+  const partialFile = `${path}.${cluster}.partial`;
+  const journal = openJournal(paths, cluster);
+  const earlier = journal.read();
+  removePartialSnapshot(paths, cluster);
+  journal.write({ command: 'save', apps: [], ...earlier, partialFile });
   try {
-    await makeFolder(dirname(target.path));
+    await makeFolder(dirname(path));
     const writer = createSnapshotWriter(partialFile);
     const bytes = await fill(writer).finally(writer.close);
     publishFile(partialFile, target);
     return bytes;
   } catch (error) {
-    throw toWriteError(error, target.path);
+    throw toWriteError(error, path);
+  } finally {
+    removePartialSnapshot(paths, cluster);
+    if (!earlier) journal.remove();
   }
+}
+
+function assertSpaceForFile(path: string, bytes: number): void {
+  const folder = findNearestExisting(dirname(path));
+  const { bavail, bsize } = statfsSync(folder);
+  assertFreeSpace(bytes, bavail * bsize, `the disk of ${folder}`);
 }
 
 /** A link is tried first because, unlike a rename, it can't replace a file that has appeared meanwhile. */

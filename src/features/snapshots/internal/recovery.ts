@@ -1,6 +1,7 @@
 /**
- * Makes sure that a `snapshot save` or `restore` leaves no app stopped and no temporary data. `finishJournal` does what
- * the journal says after a failure or Ctrl-C, and a later command runs it after a kill. Each step can be repeated.
+ * Stops the apps that write to volumes, and makes sure that none stays stopped and no temporary data is left.
+ * `finishJournal` does what the journal says after the work, a failure or Ctrl-C, and a later command runs it after a
+ * kill. Each step can be repeated.
  */
 
 import { adaptCommands } from '#support/command-lines';
@@ -11,7 +12,8 @@ import { awaitOnInterrupt } from '../../context.ts';
 import { withAppLock } from '../../targets/app-lock.ts';
 import { type Session, withoutInterrupts } from '../session.ts';
 import { describeRestored, listRestoredApps, listUndoLines } from '../undo.ts';
-import { findStoppedApps, startApps, waitUntilRunning } from './stop-and-start-apps.ts';
+import type { VolumeApp } from './inventory.ts';
+import { findStoppedApps, startApps, stopApps, waitUntilRunning } from './stop-and-start-apps.ts';
 import { discardOnStagingNodes, swapVolumes } from './swap.ts';
 
 export interface Finished {
@@ -22,8 +24,29 @@ export interface Finished {
   started: string[];
 }
 
+/**
+ * Lets `work` use the apps' volumes, and then starts the apps again. Until `work` has added a swap to the journal, a
+ * failure, Ctrl-C or a kill undoes everything. After that, the swap is completed.
+ * @param work calls `stopWriters` once it has done what it can while the apps still run
+ */
+export function withStoppedWriters<T>(
+  session: Session,
+  first: Journal,
+  apps: readonly VolumeApp[],
+  work: (stopWriters: () => Promise<Journal>) => Promise<T>,
+): Promise<{ result: T; finished: Finished }> {
+  const readJournal = () => session.journal.read() ?? first;
+  const ids = apps.map(({ id }) => id);
+  return withLockedApps(session, first.command, ids, async () => {
+    const result = await runUndoably(session, first, () => work(() => stopApps(session, readJournal(), apps)));
+    const finished = await runToEnd(session, readJournal());
+    setInterruptMessage(session, finished);
+    return { result, finished };
+  });
+}
+
 /** Keeps other commands from adding, removing or restoring the apps during `work`. Ctrl-C waits for its end. */
-export function withLockedApps<T>(
+function withLockedApps<T>(
   session: Session,
   command: Journal['command'],
   apps: readonly string[],
@@ -56,19 +79,15 @@ export async function runUndoably<T>(session: Session, first: Journal, steps: ()
   }
 }
 
-/** Runs steps that Ctrl-C must not abort. If they fail, the journal stays, and the error says how to finish it. */
-export function runToEnd(
-  session: Session,
-  journal: Journal,
-  steps: (uninterruptible: Session, journal: Journal) => Promise<Finished>,
-): Promise<Finished> {
-  return steps(withoutInterrupts(session), journal).catch((error: unknown) => {
+/** Finishes the journal despite Ctrl-C. If that fails, the journal stays, and the error says how to finish it. */
+function runToEnd(session: Session, journal: Journal): Promise<Finished> {
+  return finishJournal(withoutInterrupts(session), journal).catch((error: unknown) => {
     throw withOutcome(error, describeUnfinished(journal));
   });
 }
 
 /** After a swap, Ctrl-C ends the command at once. The message for that stays true until the command ends. */
-export function setInterruptMessage({ context }: Session, finished: Finished): void {
+function setInterruptMessage({ context }: Session, finished: Finished): void {
   if (finished.journal.swap) context.interruptMessages?.add(describeRestored(listRestoredApps(finished)));
 }
 
@@ -77,7 +96,7 @@ export async function finishEarlierCommand(session: Session): Promise<Finished |
   const { context } = session;
   const journal = session.journal.read();
   if (!journal) return undefined;
-  const finished = await runToEnd(session, journal, finishJournal);
+  const finished = await runToEnd(session, journal);
   if (finished.apps.length === 0) return finished;
   const outcome = journal.swap ? "now has the snapshot's data" : 'keeps its data';
   context.progress.note(`A \`snapshot ${journal.command}\` was interrupted; ${finished.apps.join(', ')} ${outcome}.`);
@@ -91,7 +110,7 @@ export async function finishEarlierCommand(session: Session): Promise<Finished |
 }
 
 /** Deletes temporary data and starts the stopped apps. A restore whose journal has a swap gets its data first. */
-export async function finishJournal(session: Session, journal: Journal): Promise<Finished> {
+async function finishJournal(session: Session, journal: Journal): Promise<Finished> {
   // Deleting comes first, since Marathon can't store a change on a full disk.
   removePartialSnapshot(statePaths(session.context.env), session.destination.name);
   const stoppedForSwap = journal.swap && (await swapVolumes(session, journal, journal.swap));
@@ -103,7 +122,7 @@ export async function finishJournal(session: Session, journal: Journal): Promise
 }
 
 /** Staged data is as large as the snapshot, so the journal remembers the nodes that couldn't delete theirs. */
-export function closeJournal({ context, journal }: Session, uncleanNodes: string[]): void {
+function closeJournal({ context, journal }: Session, uncleanNodes: string[]): void {
   if (uncleanNodes.length > 0) {
     journal.write({ command: 'restore', apps: [], stagingNodes: uncleanNodes });
     context.progress.warn(

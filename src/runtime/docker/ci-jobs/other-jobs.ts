@@ -81,9 +81,9 @@ export type OtherUse = Exclude<JobState, 'ended'> | 'host' | 'published';
 export function describeOtherUse(cluster: string, use: OtherUse): string {
   if (use === 'running') return 'it belongs to another job, which still runs.';
   if (use === 'unknown')
-    return adaptCommands`it belongs to a job on another machine, which is no longer connected. If that job has ended, \`devcluster down -c ${cluster}\` deletes the cluster and its data.`;
+    return adaptCommands`it belongs to a job on another machine, which is no longer connected. If that job has ended, \`devcluster down -c ${cluster} --yes\` deletes the cluster and its data.`;
   if (use === 'published')
-    return adaptCommands`it is on a remote daemon, and a job on another machine may still use it. If none does, \`devcluster down -c ${cluster}\` deletes the cluster and its data.`;
+    return adaptCommands`it is on a remote daemon, and a job on another machine may still use it. If none does, \`devcluster down -c ${cluster} --yes\` deletes the cluster and its data.`;
   return `it belongs to ${use === 'host' ? hostUser : stoppingJob}. ${adviseRemoval(cluster)}`;
 }
 

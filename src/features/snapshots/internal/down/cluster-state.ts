@@ -23,7 +23,7 @@ export interface ClusterState {
   units: readonly UnitStatus[];
   /** Is undefined if no Marathon responds. */
   marathon: MarathonState | undefined;
-  /** Whether Marathon or an agent with data is down. */
+  /** Whether an agent with data is down. */
   isPartlyStopped: boolean;
 }
 
@@ -39,9 +39,7 @@ export async function fetchClusterState({ record, runtime }: OpenCluster, data: 
   const holders = listNodesWithData(data);
   const isDown = ({ state, stoppedServices }: UnitStatus) =>
     state !== 'running' || stoppedServices.some(({ component }) => component === 'mesos-agent');
-  const isPartlyStopped = marathon
-    ? units.some((unit) => holders.includes(unit.node) && isDown(unit))
-    : phase === 'kept' || units.some((unit) => isDown(unit) || unit.stoppedServices.length > 0);
+  const isPartlyStopped = units.some((unit) => holders.includes(unit.node) && isDown(unit));
   return { units, marathon, isPartlyStopped };
 }
 

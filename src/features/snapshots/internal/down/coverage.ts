@@ -15,7 +15,6 @@ import {
 } from '../../../../cluster/data/stored-data.ts';
 import { readDataLabel } from '../../../catalog/data-info.ts';
 import { hasData, type Removal, removalsOf } from '../../../trash/removals.ts';
-import type { SaveFailure } from '../../down-snapshots.ts';
 import type { AppToCopy } from '../copy-apps.ts';
 import { describeUncovered, type UncoveredData } from '../inventory.ts';
 import { listDataOfRemovedNodes } from '../stray-volumes.ts';
@@ -31,12 +30,9 @@ export interface Coverage {
   apps: (AppToCopy & { lastApp: AppInfo | undefined })[];
   /** Whether any volume of those apps may have files. */
   hasFiles: boolean;
-  /** The removals in the trash that can be copied. */
   removals: Removal[];
-  /** Names the data that no snapshot can hold, each within a sentence. */
-  gaps: string[];
-  /** The data that a snapshot could hold, if it could be read. */
-  failures: SaveFailure[];
+  /** Says in a sentence each what can't be saved. */
+  problems: string[];
 }
 
 type AppVolume = StoredVolume & { node: string; app: string; name: string; use: VolumeUse };
@@ -53,13 +49,15 @@ export function assessCoverage(data: ClusterData, marathon?: MarathonState): Cov
     ...[...uncovered, ...listDataOfRemovedNodes(removedNodes)].map(describeUncovered),
     ...removals.filter((removal) => !isCopyable(removal)).map(({ app }) => `the trash with the data of ${app}`),
   ];
-  const failures = [
-    ...volumesByApp.flatMap(([app]) => (isCovered(app) ? [] : describeUnknownInstances(app))),
+  const problems = [
+    ...(gaps.length > 0 ? [`Snapshots can't cover ${[...new Set(gaps)].join(', nor ')}`] : []),
+    ...volumesByApp.flatMap(([app]) =>
+      isCovered(app) ? [] : `Only Marathon knows which instances the volumes of ${app} belong to`,
+    ),
     ...nodes.flatMap(describeUnknownData),
     ...unrecordedNodes.map(describeUnrecordedNode),
   ];
-  const hasFiles = volumes.some((volume) => isCovered(volume.app) && mayHaveFiles(volume));
-  return { apps, hasFiles, removals: removals.filter(isCopyable), gaps: [...new Set(gaps)], failures };
+  return { apps, hasFiles: volumes.some(mayHaveFiles), removals, problems };
 }
 
 function findAppVolumes(nodes: readonly NodeData[], marathon: MarathonState | undefined) {
@@ -68,9 +66,11 @@ function findAppVolumes(nodes: readonly NodeData[], marathon: MarathonState | un
   for (const { node, volumes: listing } of nodes)
     for (const volume of listFound(listing)) {
       const owner = parseVolume(volume.id);
-      if (!owner) uncovered.push({ app: volume.id, kind: 'framework', source: volume.id });
-      else if (!volume.isOnRootDisk) uncovered.push({ app: owner.app, kind: 'disk', source: owner.name });
-      else volumes.push({ ...volume, ...owner, node, use: determineUse(volume, marathon) });
+      if (owner && volume.isOnRootDisk)
+        volumes.push({ ...volume, ...owner, node, use: determineUse(volume, marathon) });
+      else if (!mayHaveFiles(volume)) continue;
+      else if (owner) uncovered.push({ app: owner.app, kind: 'disk', source: owner.name });
+      else uncovered.push({ app: volume.id, kind: 'framework', source: volume.id });
     }
   return { volumes, uncovered };
 }
@@ -128,34 +128,16 @@ function isCopyable({ isUnfinished, entries }: Removal): boolean {
   return !isUnfinished && entries.every(({ volume }) => parseVolume(volume));
 }
 
-function describeUnknownInstances(app: string): SaveFailure {
-  return {
-    data: `the volumes of ${app}`,
-    reason: `Only Marathon knows which instances the volumes of ${app} belong to`,
-  };
+function describeUnknownData({ node, volumes, trash }: NodeData): string[] {
+  if (!volumes.isKnown) return [`The data on ${node} can't be listed (${volumes.reason})`];
+  return trash.isKnown ? [] : [`The trash on ${node} can't be read (${trash.reason})`];
 }
 
-function describeUnknownData({ node, volumes, trash }: NodeData): SaveFailure[] {
-  if (!volumes.isKnown)
-    return [{ data: `any data on ${node}`, reason: `The data on ${node} can't be listed (${volumes.reason})` }];
-  if (trash.isKnown) return [];
-  const data = `the unreadable part of the trash on ${node}`;
-  return [{ data, reason: `The trash on ${node} can't be read (${trash.reason})` }];
-}
-
-function describeUnrecordedNode({ node, ids, runtime, hasOtherWorkDir }: UnrecordedNode): SaveFailure {
-  if (!ids.isKnown)
-    return { data: 'any data of earlier nodes', reason: `The data of earlier nodes can't be listed (${ids.reason})` };
-  if (hasOtherWorkDir)
-    return {
-      data: `the data in an earlier work_dir of ${node}`,
-      reason: `The agent of ${node} has left data in an earlier work_dir`,
-    };
+function describeUnrecordedNode({ node, ids, runtime, hasOtherWorkDir }: UnrecordedNode): string {
+  if (!ids.isKnown) return `The data of earlier nodes can't be listed (${ids.reason})`;
+  if (hasOtherWorkDir) return `The agent of ${node} has left data in an earlier work_dir`;
   const where = runtime === 'process' ? 'as a local process' : 'in Docker';
-  return {
-    data: `the data of an earlier ${node}`,
-    reason: `An earlier ${node} ran ${where}, and has left data that the cluster's record doesn't name`,
-  };
+  return `An earlier ${node} ran ${where}, and has left data that the cluster's record doesn't name`;
 }
 
 /** Describes a removal in the trash as the app that it was. */

@@ -11,26 +11,28 @@ import { stopNodes } from '../../../../cluster/nodes/stop-nodes.ts';
 import { type Journal, openJournal } from '../../../../cluster/state/snapshot-journal.ts';
 import { statePaths } from '../../../../runtime/paths.ts';
 import type { UnitStatus } from '../../../../runtime/types.ts';
+import type { OperationContext } from '../../../context.ts';
 import { createClusterDestination } from '../../../targets/destination.ts';
 import { createSession, fetchInventory } from '../../session.ts';
 import { runUndoably } from '../recovery.ts';
 import { stopApps } from '../stop-and-start-apps.ts';
 import type { ClusterState } from './cluster-state.ts';
-import { type FinalSave, firstLineOf } from './save-state.ts';
+
+export interface WriterStop {
+  context: OperationContext;
+  cluster: OpenCluster;
+  /** `stopWriters` adds the units before it stops them. */
+  stoppedUnits: UnitStatus[];
+}
 
 /** Leaders resign only to speed up the next start, which most of these clusters never have. */
 const resignTimeoutMs = 500;
 
-export async function stopWriters(save: FinalSave, data: ClusterData, state: ClusterState): Promise<void> {
+export async function stopWriters(save: WriterStop, data: ClusterData, state: ClusterState): Promise<void> {
   const { context, cluster } = save;
   const units = await selectUnitsToStop(cluster, data, state.units);
   if (units.length === 0) return;
-  if (state.marathon && !state.isPartlyStopped)
-    await stopUndrainedApps(save).catch((error: unknown) => {
-      if (context.signal.aborted) throw error;
-      const reason = `Some apps stop with their nodes, and so get less time: ${firstLineOf(error)}`;
-      save.failures.push({ data: 'what apps may not have written in time', reason });
-    });
+  if (state.marathon && !state.isPartlyStopped) await stopUndrainedApps(save);
   context.signal.throwIfAborted();
   save.stoppedUnits.push(...units);
   const nodes = cluster.record.plan.nodes.filter(({ name }) => units.some(({ node }) => node === name));
@@ -55,7 +57,7 @@ async function selectUnitsToStop(
 }
 
 /** Where a node's stop would cut the tasks without a container short, Marathon stops their apps first. */
-async function stopUndrainedApps({ context, cluster }: FinalSave): Promise<void> {
+async function stopUndrainedApps({ context, cluster }: WriterStop): Promise<void> {
   const destination = createClusterDestination(context, cluster);
   const session = createSession(context, destination, { timeoutSeconds: cluster.record.config.timeouts.deployment });
   if (listAgents(destination.cluster).every(({ drainsAllTasks }) => drainsAllTasks) || session.journal.read()) return;
@@ -65,7 +67,7 @@ async function stopUndrainedApps({ context, cluster }: FinalSave): Promise<void>
 }
 
 /** Undoes `stopWriters` after Ctrl-C. It doesn't wait for readiness, which may need the nodes that were down before. */
-export async function restartWriters({ context: { env, progress }, cluster, stoppedUnits }: FinalSave): Promise<void> {
+export async function restartWriters({ context: { env, progress }, cluster, stoppedUnits }: WriterStop): Promise<void> {
   const {
     record: { plan, config },
     runtime,

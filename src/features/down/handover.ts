@@ -1,0 +1,37 @@
+// What `down` hands over to the next `up` of a cluster: the secrets that have no other copy, and the fact that a snapshot
+// waits. The folder lies outside the cluster's own, so that nothing takes it for a cluster, and a failed `up` leaves it.
+
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { listFolderIfExists, makeFolder, removeEmptyFolders } from '#support/files/file-io';
+import { removeTree } from '#support/files/remove-tree';
+import type { Variables } from '#support/processes/variables';
+import { createSecretStore, type SecretStore } from '../../cluster/data/secret-store.ts';
+import { checkClusterName, clusterNamePattern } from '../../config/names.ts';
+import { statePaths } from '../../runtime/paths.ts';
+
+export interface Handover {
+  readonly secrets: SecretStore;
+  exists(): boolean;
+  create(): Promise<void>;
+  remove(): Promise<void>;
+}
+
+export function openHandover(env: Variables, cluster: string): Handover {
+  const { handoversDir, root } = statePaths(env);
+  const folder = join(handoversDir, checkClusterName(cluster));
+  return {
+    secrets: createSecretStore(join(folder, 'secrets')),
+    exists: () => existsSync(folder),
+    create: () => makeFolder(folder, 0o700),
+    async remove() {
+      await removeTree(folder);
+      removeEmptyFolders(handoversDir, root);
+    },
+  };
+}
+
+/** Lists the removed clusters that have a handover. */
+export function listHandovers(env: Variables): string[] {
+  return listFolderIfExists(statePaths(env).handoversDir).filter((name) => clusterNamePattern.test(name));
+}
