@@ -73,7 +73,7 @@ async function open(clone, runtime, { left, opened }, commit) {
     if (after.join() !== before.join())
       throw new Error(`other tasks run now:\n${before.join('\n')}\n→\n${after.join('\n')}`);
   } finally {
-    await current(['down']);
+    await current(['down', '--yes']);
   }
 }
 

@@ -67,7 +67,7 @@ export function createUnsavedError({ name, failure }: Removal, wording: Wording)
   const message = `The data of '${name}' can't be saved, so it is kept for the next \`up\`.\n${reason}`;
   return new DevclusterError('missing', 'DATA_NOT_SAVED', message, {
     hint: [
-      adaptCommands`The cluster is removed. \`devcluster up${option}\` brings it back with its data.`,
+      adaptCommands`The nodes are removed. \`devcluster up${option}\` brings them back with the data, and another \`down\` tries to save it again.`,
       'To delete the data without a snapshot:',
       adaptCommands`  devcluster down${isShared ? ` -c ${name}` : option} --yes`,
     ].join('\n'),

@@ -97,11 +97,7 @@ function warnInOtherRepository({ progress, cwd }: CommandContext, scope: Scope, 
 }
 
 /** Says whose apps and data the cluster has, if that checkout is gone. It may be this project's former location. */
-export function warnOfRemovedOwner(
-  { progress }: CommandContext,
-  scope: Scope,
-  record: ClusterRecord | undefined,
-): void {
+function warnOfRemovedOwner({ progress }: CommandContext, scope: Scope, record: ClusterRecord | undefined): void {
   const folder = record && findRemovedOwner(record, scope);
   if (!folder) return;
   progress.warn(

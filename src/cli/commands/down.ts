@@ -2,6 +2,7 @@ import { dirname } from 'node:path';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError, exitCodes, messageOf, valueOr, withOutcome } from '#support/errors';
 import { fallBackTo } from '#support/ignored-errors';
+import { isTerminated } from '#support/processes/aborting-signal';
 import { listOtherProjects } from '../../cluster/state/checkouts.ts';
 import { isPlanned } from '../../cluster/state/record.ts';
 import type { Scope } from '../../config/scope.ts';
@@ -104,7 +105,11 @@ async function remove(
   const { options, globals, signal } = context;
   const keepsData = options.keepData === true;
   const begun = `The removal of '${request.name}' had already begun.`;
-  const removal = await runDown(context, {
+  // After SIGTERM, `down --all` must still lock and end its remaining clusters.
+  const clusters = toClusterContext(
+    isTerminated(signal) ? { ...context, signal: new AbortController().signal } : context,
+  );
+  const removal = await runDown(context, clusters, {
     ...request,
     keepsData,
     isConfirmed: globals.yes === true,

@@ -25,7 +25,7 @@ export interface OrphanedCluster {
   identity: { recordId: string | undefined; claims: readonly string[] };
 }
 
-type OrphanReason = Pick<OrphanedCluster, 'why'> & { record?: ClusterRecord };
+type OrphanReason = Pick<OrphanedCluster, 'why'> & { record?: ClusterRecord; isDamaged?: boolean };
 
 /**
  * Finds the clusters that crashed commands and tests left behind: those that were never ready, whose record is missing
@@ -79,13 +79,24 @@ async function judgeCluster(
   // A rebuilt dev container finds the claim of its former self, which looks like that of an ended CI job.
   const isOfEndedJob = claims.length > 0 && (foundParts.some(isTemporary) || !isInDevContainer(context.env));
   if (!record?.owner && !isOfEndedJob && (await mayHaveRecoverableData(context, name, record))) {
-    context.progress.note(
-      adaptCommands`'${name}' is left alone, since it has data, although ${why}.\n  devcluster up -c ${name}   # brings it back\n  devcluster down -c ${name}${record ? '' : ' --yes'}   # removes it`,
-    );
+    context.progress.note(describeRecoverableCluster(name, reason));
     return undefined;
   }
   const data = await findVolumeKind(context, name, foundParts);
   return { name, why, data, identity: { recordId: record?.id, claims } };
+}
+
+/** Without a record, `down` can't save a snapshot. It then keeps the data, and removes a record that would stop `up`. */
+function describeRecoverableCluster(name: string, { why, record, isDamaged }: OrphanReason): string {
+  return [
+    `'${name}' has data, so it is left alone, although ${why}.`,
+    isDamaged
+      ? adaptCommands`  devcluster down -c ${name}   # keeps the data for the next \`up\``
+      : adaptCommands`  devcluster up -c ${name}   # brings it back`,
+    record
+      ? adaptCommands`  devcluster down -c ${name}   # saves the data, and removes it`
+      : adaptCommands`  devcluster down -c ${name} --yes   # deletes it with its data`,
+  ].join('\n');
 }
 
 /** The nodes of an `up` that didn't finish may have started anyway, and been used since. */
@@ -169,7 +180,8 @@ async function findOrphanReason(context: ClusterContext, name: string): Promise<
       return { why: 'the test that created it has ended', record };
     return record.phase === 'creating' ? { why: 'its `up` did not finish', record } : undefined;
   } catch (error) {
-    if (error instanceof DevclusterError && error.code === 'RECORD_DAMAGED') return { why: 'its record is damaged' };
+    if (error instanceof DevclusterError && error.code === 'RECORD_DAMAGED')
+      return { why: 'its record is damaged', isDamaged: true };
     // The record of a newer version, or one that can't be read right now, may belong to a cluster that is in use.
     context.progress.warn(`'${name}' is left alone: ${messageOf(error)}`);
     return undefined;

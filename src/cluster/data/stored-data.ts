@@ -61,12 +61,6 @@ export function hasDataOutsideNodes({ removedNodes, unrecordedNodes = [] }: Clus
   return removedNodes.length > 0 || unrecordedNodes.length > 0;
 }
 
-/** @returns whether any volume has data, or undefined if that isn't known */
-export function detectVolumes({ nodes }: ClusterData): boolean | undefined {
-  if (nodes.some(({ volumes }) => listFound(volumes).some(mayGetFiles))) return true;
-  return mayHaveVolumes(nodes, mayGetFiles) ? undefined : false;
-}
-
 /** Lists the persistence ids of a node's data, including its trash. */
 export function listDataIds(
   { volumes, trash }: NodeData,

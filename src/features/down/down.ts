@@ -3,7 +3,7 @@
 
 import { withOutcome } from '#support/errors';
 import { isTerminated } from '#support/processes/aborting-signal';
-import { type ClusterContext, connectToCluster, createClusterContext } from '../../cluster/context.ts';
+import { type ClusterContext, connectToCluster } from '../../cluster/context.ts';
 import type { DaemonMismatch } from '../../cluster/daemon/mismatch.ts';
 import { listAgents } from '../../cluster/data/agents/choose.ts';
 import { readDataToDelete } from '../../cluster/data/inventory.ts';
@@ -52,12 +52,13 @@ export interface Removal {
 }
 
 /** Removes a cluster. If its data can't be saved, the result has a `failure`, and the data is kept. */
-export async function runDown(context: OperationContext, request: DownRequest): Promise<Removal> {
+export async function runDown(
+  context: OperationContext,
+  clusters: ClusterContext,
+  request: DownRequest,
+): Promise<Removal> {
   const { name, keepsData, wait } = request;
   const removal: Removal = { name, removed: false, isDataKept: keepsData };
-  // After SIGTERM, `down --all` must still lock and end its remaining clusters.
-  const signal = isTerminated(context.signal) ? new AbortController().signal : context.signal;
-  const clusters = createClusterContext({ ...context, signal });
   let wayBack: string | undefined;
   const beforeDeletingData = async (record: ClusterRecord | undefined) => {
     Object.assign(removal, { wasKept: record?.phase === 'kept' }, await rescue(context, clusters, request, record));

@@ -172,8 +172,6 @@ export async function takeFreeBlock(
       });
   }
   throw new DevclusterError('conflict', 'NO_PORTS_LEFT', `There is no free block of ports left at ${address}`, {
-    hint: adaptCommands(
-      "'devcluster list' shows the other clusters; 'devcluster down -c NAME' removes one, and deletes its data.",
-    ),
+    hint: adaptCommands("'devcluster list' shows the other clusters; 'devcluster down -c NAME' removes one."),
   });
 }

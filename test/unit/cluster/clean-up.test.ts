@@ -15,6 +15,7 @@ import {
 } from '../../../src/cluster/cleanup/orphaned-clusters.ts';
 import { pruneTemporaryClusters } from '../../../src/cluster/cleanup/temporary-clusters.ts';
 import type { ClusterContext } from '../../../src/cluster/context.ts';
+import { createSecretStore } from '../../../src/cluster/data/secret-store.ts';
 import { down } from '../../../src/cluster/down.ts';
 import { createProcessOwner } from '../../../src/cluster/state/owner.ts';
 import { openOwnerSocket } from '../../../src/cluster/state/owner-socket.ts';
@@ -29,11 +30,13 @@ let folder: string;
 let runtime: FakeRuntime;
 let context: ClusterContext;
 let warnings: string[];
+let notes: string[];
 
 beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), 'devcluster-clean-up-'));
   runtime = fakeRuntime();
   warnings = [];
+  notes = [];
   const records = createRecordStore({ XDG_STATE_HOME: folder });
   let plan: ClusterRecord['plan'];
   context = {
@@ -44,7 +47,7 @@ beforeEach(async () => {
         return records.write(record);
       },
     },
-    progress: { ...noProgress, warn: (text) => warnings.push(text) },
+    progress: { ...noProgress, warn: (text) => warnings.push(text), note: (text) => notes.push(text) },
     signal: new AbortController().signal,
     runtime: async () => runtime,
     env: {},
@@ -135,28 +138,44 @@ it('down --keep-data keeps data whose record is lost', async () => {
 });
 
 describe('prune', () => {
-  const unfinished = 'test: its `up` did not finish (`devcluster up -c test` would repair it)';
+  const addSecret = () => createSecretStore(context.records.paths.cluster('test').secretsDir).set('KEY', 'value');
+  const loseRecord = () => rm(recordFile());
 
-  it('keeps the data of a kept cluster whose up was killed', async () => {
-    await keepData();
-    await failToBringUp(true);
-    const remnants = await findOrphanedClusters(context);
-    expect(remnants.map(describeOrphanedCluster)).toEqual([`${unfinished}; its data is kept`]);
-    expect(await removeOrphanedCluster(context, remnants[0]!)).toBe(true);
-    expect([await phase(), existsSync(volume())]).toEqual(['kept', true]);
+  it.each<[string, (() => Promise<unknown>)[], string]>([
+    ['kept data whose up was killed', [keepData, () => failToBringUp(true)], 'down -c test '],
+    ['a volume of an unfinished cluster', [() => failToBringUp(true), addVolume], 'down -c test '],
+    ['a volume whose record is lost', [bringUp, addVolume, loseRecord], 'down -c test --yes'],
+    ['a secret whose record is lost', [bringUp, addSecret, loseRecord], 'down -c test --yes'],
+    [
+      'a volume whose record is damaged',
+      [bringUp, addVolume, () => writeFile(recordFile(), '{')],
+      'down -c test --yes',
+    ],
+  ])('spares %s, and names `down`', async (_title, steps, advice) => {
+    for (const step of steps) await step();
     expect(await findOrphanedClusters(context)).toEqual([]);
+    expect(notes.at(-1)).toContain(advice);
   });
 
-  it('says when volumes would be deleted', async () => {
+  it('removes an unfinished cluster without data', async () => {
     await failToBringUp(true);
-    const lines = async () => (await findOrphanedClusters(context)).map(describeOrphanedCluster);
-    expect(await lines()).toEqual([unfinished]);
+    const orphans = await findOrphanedClusters(context);
+    expect(orphans.map(describeOrphanedCluster)).toEqual(['test: its `up` did not finish']);
+    expect([await removeOrphanedCluster(context, orphans[0]!), await context.records.names()]).toEqual([true, []]);
+  });
+
+  it("says that an ended test's volumes would be deleted", async () => {
+    await context.records.write({ ...(await bringUp()).record, owner: { ...createProcessOwner(), startTime: '' } });
     await addVolume();
-    expect(await lines()).toEqual([`${unfinished}; its data is kept`]);
-    await rm(recordFile());
-    expect(await lines()).toEqual([expect.stringMatching(/no record .*; its persistent volumes will be deleted$/)]);
-    runtime.found = [{ name: 'test', parts: '3 volumes', hasVolumes: true }];
-    expect(await lines()).toEqual([expect.stringContaining('its Docker volumes will be deleted')]);
+    const lines = (await findOrphanedClusters(context)).map(describeOrphanedCluster);
+    expect(lines).toEqual([expect.stringContaining('its persistent volumes will be deleted')]);
+  });
+
+  it('leaves a cluster that has got data while the user was asked', async () => {
+    await failToBringUp(true);
+    const [orphan] = await findOrphanedClusters(context);
+    await addVolume();
+    expect([await removeOrphanedCluster(context, orphan!), existsSync(volume())]).toEqual([false, true]);
   });
 
   it('leaves a cluster that became ready while the user was asked', async () => {
@@ -240,7 +259,7 @@ it("keeps the data of an unfinished cluster whose volumes can't be listed", asyn
   await failToBringUp(true);
   await mkdir(join(volume(), '../..'), { recursive: true });
   await symlink('data', join(volume(), '..'));
-  expect(await findOrphanedClusters(context)).toMatchObject([{ name: 'test', data: 'kept' }]);
+  expect(await findOrphanedClusters(context)).toEqual([]);
 });
 
 it('deletes nothing in a failed up if Docker fails to list earlier volumes', async () => {

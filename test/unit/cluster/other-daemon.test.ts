@@ -157,11 +157,12 @@ it.each<[DaemonState, boolean]>([
   expect(existsSync(file)).toBe(isKept);
 });
 
-describe('down', () => {
+// These daemons serve no files, so a snapshot would fail.
+describe('down --yes', () => {
   it.each<[string, DaemonState, DaemonState]>([
-    ['down', 'gone', nothing],
-    ['down --all', 'gone', nothing],
-    ['down', clusterIn('a'), clusterIn('b')],
+    ['down --yes', 'gone', nothing],
+    ['down --all --yes', 'gone', nothing],
+    ['down --yes', clusterIn('a'), clusterIn('b')],
   ])('claims no deletion in the recorded daemon: %s, %j', async (line, recorded, current) => {
     const { run, file, address, methods } = await switchDaemons(recorded, current);
     const { code, stdout, stderr } = await run(line);
@@ -174,14 +175,17 @@ describe('down', () => {
 
   it('reports the removal of what was left behind, after the switch back', async () => {
     const { run, env, address } = await switchDaemons(clusterIn('a'), clusterIn('b'));
-    await run('down');
+    await run('down --yes');
     env.DOCKER_HOST = address;
-    expect((await run('down')).stdout).toContain('Its data is deleted.');
+    expect((await run('down --yes')).stdout).toContain('Its data is deleted.');
   });
 
   it('stops waiting for a recorded daemon that hangs', { tags: ['slow'] }, async () => {
     const { run, address } = await switchDaemons('hanging', nothing);
-    expect(await run('down')).toMatchObject({ code: 0, stderr: expect.stringContaining(`${address}, which can't be`) });
+    expect(await run('down --yes')).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining(`${address}, which can't be`),
+    });
   });
 
   it.each<[string, DaemonState, DaemonState, Partial<ClusterRecord>]>([
@@ -189,7 +193,7 @@ describe('down', () => {
     ['both sockets lead to one daemon', clusterIn('a'), clusterIn('a'), {}],
     ['the record names no daemon', clusterIn('a'), nothing, { dockerDaemon: undefined }],
   ])('acts as usual if %s', async (_, recorded, current, fields) => {
-    const { stdout, stderr } = await (await switchDaemons(recorded, current, fields)).run('down');
+    const { stdout, stderr } = await (await switchDaemons(recorded, current, fields)).run('down --yes');
     expect(stdout).toContain('Its data is deleted.');
     expect(stderr).not.toContain('daemon');
   });

@@ -86,7 +86,7 @@ describe("prune beside another container's cluster", () => {
   });
 
   it("doesn't take a running job with another state folder for this cluster's owner", async () => {
-    const { daemon, context } = await setUp();
+    const { daemon, context } = await setUp({ hasData: false });
     const claim = daemon.parts.find(({ Labels }) => Labels[labels.ciJob])!;
     claim.Labels[labels.folder] = '/other/state/test';
     addJobContainer(daemon, 'a', { isRunning: true });
@@ -98,6 +98,12 @@ describe("prune beside another container's cluster", () => {
     addJobContainer(daemon, 'b', { Mounts: [{ Destination: context.records.paths.root.slice(0, -1) }] });
     await prune(context);
     expect(countClusterParts(daemon)).toBe(0);
+  });
+
+  it('leaves its data to a rebuilt dev container, whose former self is gone', async () => {
+    const { daemon, context, notes } = await setUp();
+    await prune({ ...context, env: { ...context.env, REMOTE_CONTAINERS: 'true' } });
+    expect([countClusterParts(daemon), notes]).toEqual([allParts, [expect.stringContaining('up -c test')]]);
   });
 
   it('leaves it to a rebuilt container that has the state folder on a volume', async () => {

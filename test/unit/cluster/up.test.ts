@@ -9,7 +9,7 @@ import { credentialsOf } from '../../../src/cluster/access/credentials.ts';
 import { clusterEnvironment } from '../../../src/cluster/access/environment.ts';
 import { type ClusterContext, openCluster } from '../../../src/cluster/context.ts';
 import { runChecks } from '../../../src/cluster/doctor/doctor.ts';
-import { down, downAll } from '../../../src/cluster/down.ts';
+import { down } from '../../../src/cluster/down.ts';
 import { applyNodeFault, restart, start, stop } from '../../../src/cluster/lifecycle.ts';
 import { listClusters } from '../../../src/cluster/list.ts';
 import { type ClusterRecord, createRecordStore, type PlannedRecord } from '../../../src/cluster/state/record.ts';
@@ -774,10 +774,8 @@ describe('down', () => {
     expect(await readdir(folder)).toEqual([]);
   });
 
-  it.each([
-    ['damaged', '{"format":1,', 'RECORD_DAMAGED'],
-    ["a newer version's", '{"format":2,"name":"test"}', 'RECORD_TOO_NEW'],
-  ])('works with %s record, unless the data has to be kept', async (_what, text, code) => {
+  it('works with a damaged record, unless the data has to be kept', async () => {
+    const [text, code] = ['{"format":1,', 'RECORD_DAMAGED'];
     await bringUp();
     await writeFile(join(folder, 'devcluster', 'test', 'cluster.json'), text);
     await expect(fetchClusterStatus(context, 'test')).rejects.toMatchObject({ code });
@@ -850,19 +848,6 @@ describe('down', () => {
     const { readyInSeconds: _, ...neverReady } = (await record())!;
     await context.records.write(neverReady);
     expect((await bringUp({ nodes: 2 })).outcome).toBe('created');
-  });
-
-  it('with --all continues when one fails', async () => {
-    await bringUp({ name: 'a', nodes: 1 });
-    await bringUp({ name: 'b', nodes: 1 });
-    const { remove } = runtime;
-    runtime.remove = async (name, options) => {
-      if (name === 'a') throw new Error('stuck');
-      return remove(name, options);
-    };
-    const removeOne = ({ name }: { name: string }) => down(context, name, { keepData: false, wait: false });
-    await expect(downAll(context, [{ name: 'a' }, { name: 'b' }], removeOne)).rejects.toThrow('stuck');
-    expect(await context.records.names()).toEqual(['a']);
   });
 });
 

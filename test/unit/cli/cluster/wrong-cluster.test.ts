@@ -1,5 +1,4 @@
-import { existsSync } from 'node:fs';
-import { mkdir, rm, writeFile } from 'node:fs/promises';
+import { rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { exitCodes } from '#support/errors';
@@ -174,43 +173,12 @@ describe('the wait for Ctrl-C', () => {
 const otherProjectWait =
   "To use this project's cluster, press Ctrl-C within 5 seconds and give it another name with -c. --yes skips this wait.";
 
-describe('`down` in a terminal', () => {
-  async function createCluster(hasData: boolean) {
-    const { project, at } = await createClones();
-    await stubCluster(project, {}, ({ plan }) => Object.assign(plan.nodes[0]!, { agentDir: at('data/mesos-agent') }));
-    if (hasData)
-      await mkdir(at(`data/mesos-agent/volumes/roles/role/db#data#${crypto.randomUUID()}/file`), { recursive: true });
-    enterForeground();
-    return { project, at, exists: () => existsSync(createRecordStore(project.env).paths.cluster('test').folder) };
-  }
-
-  it.each([[[]], [['--all']]])('with %j lets the user save the data of volumes', async (args) => {
-    const { project, exists } = await createCluster(true);
-    const { code, stderr } = await runCautiously(project, 'down', ...args);
-    expect(stderr).toContain("removing 'test' deletes the persistent volumes of /db\n");
-    expect(stderr).toContain(
-      'To keep the data, press Ctrl-C within 5 seconds and add --keep-data. --yes skips this wait, and saves no snapshot.',
-    );
-    expect([code, exists()]).toEqual([exitCodes.interrupted, true]);
-  });
-
-  it.each([
-    [true, ['--keep-data']],
-    [true, ['--yes']],
-    [false, []],
-  ])('does not wait if data exists (%s) and the options are %j', async (hasData, args) => {
-    const { project } = await createCluster(hasData);
-    const { code, stderr } = await runCautiously(project, 'down', ...args);
-    expect(stderr).not.toMatch(/deletes|Ctrl-C/);
-    expect(code).toBe(exitCodes.ok);
-  });
-
-  it("lets the user save another project's cluster", async () => {
-    const { project, at, exists } = await createCluster(false);
-    const { code, stderr } = await runCautiously({ ...project, cwd: at('clone') }, 'down');
-    expect(stderr).toContain(`'test' belongs to the project in ${project.cwd}\n${otherProjectWait}`);
-    expect([code, exists()]).toEqual([exitCodes.interrupted, true]);
-  });
+it("`down` says that a cluster belongs to another checkout, and doesn't wait", async () => {
+  const { project, at } = await createClones();
+  await stubCluster(project, {}, ({ plan }) => Object.assign(plan.nodes[0]!, { agentDir: at('data/mesos-agent') }));
+  enterForeground();
+  const { code, stderr } = await runCautiously({ ...project, cwd: at('clone') }, 'down');
+  expect([code, stderr]).toEqual([exitCodes.ok, expect.stringContaining(`belongs to the project in ${project.cwd}`)]);
 });
 
 describe('`up` in a terminal', () => {

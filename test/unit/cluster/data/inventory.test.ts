@@ -2,9 +2,10 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { trashPath } from '#protocols/devcluster/trash';
 import { volumesPath } from '#protocols/devcluster/volumes';
+import { findVolumeOwner } from '#protocols/marathon/persistence-id';
 import { readClusterData } from '../../../../src/cluster/data/inventory.ts';
-import { createListing } from '../../../../src/cluster/data/listing.ts';
-import { describeStoredData, detectVolumes, mayHaveData } from '../../../../src/cluster/data/stored-data.ts';
+import { createListing, listFound } from '../../../../src/cluster/data/listing.ts';
+import { mayHaveData } from '../../../../src/cluster/data/stored-data.ts';
 import { describeMovedAgentFolder } from '../../../../src/cluster/up/moved-agent-folder.ts';
 import { upgradeClusterRecord } from '../../../../src/compatibility/cluster-record.ts';
 import { makePlan } from '../../../../src/topology/plan.ts';
@@ -16,6 +17,14 @@ type Setup = Awaited<ReturnType<typeof createClusterOnDisk>>;
 
 const read = ({ cluster, paths, context }: Setup) => readClusterData(cluster, { paths, signal: context.signal });
 
+async function listVolumeOwners(setup: Setup): Promise<string> {
+  const volumes = (await read(setup)).nodes.flatMap((node) => listFound(node.volumes));
+  return volumes
+    .map(({ id }) => findVolumeOwner(id))
+    .sort()
+    .join(', ');
+}
+
 describe.each<[string, (folder: string) => void]>([
   ['unreadable volumes', (folder) => writeFile(join(folder, 'volumes/roles/data'), '')],
   ['an unreadable trash', (folder) => writeFile(join(folder, 'trash'), '')],
@@ -26,15 +35,11 @@ describe.each<[string, (folder: string) => void]>([
     },
   ],
 ])('a node with %s', (_name, damage) => {
-  it.each([
-    ['node-1', 'any persistent volumes and trash on node-1'],
-    ['left', 'any persistent volumes and trash on the removed left'],
-  ])('counts as having data: %s', async (node, phrase) => {
+  it.each(['node-1', 'left'])('counts as having data: %s', async (node) => {
     const setup = await createClusterOnDisk();
     expect(mayHaveData(await read(setup))).toBe(false);
     damage(setup.locateFolder(node));
-    const data = await read(setup);
-    expect([mayHaveData(data), describeStoredData(data)]).toEqual([true, [phrase]]);
+    expect(mayHaveData(await read(setup))).toBe(true);
   });
 });
 
@@ -42,7 +47,7 @@ it('finds the volumes that a damaged journal lacks', async () => {
   const setup = await createClusterOnDisk(useDockerRuntime);
   setup.folder.addVolume('/db');
   writeFile(join(setup.folder.path, 'meta/journal'), '{\n{\n');
-  expect(describeStoredData(await read(setup))).toEqual(['the persistent volumes of /db']);
+  expect(await listVolumeOwners(setup)).toBe('/db');
 });
 
 it("counts a sidecar's clone that hasn't reached the trash, if it has its record", async () => {
@@ -69,14 +74,13 @@ describe('in Docker', () => {
     const setup = await createClusterOnDisk(useDockerRuntime, routes);
     setup.cluster.runtime.units.set('node-1', state);
     setup.folder.addVolume('/on-disk');
-    expect(describeStoredData(await read(setup))).toEqual([`the persistent volumes of ${apps}`]);
+    expect(await listVolumeOwners(setup)).toBe(apps);
   });
 
   it('a node whose disk fails too is unknown', async () => {
     const setup = await createClusterOnDisk(useDockerRuntime);
     setup.cluster.runtime.openAgentFolder = () => Promise.reject(new Error('no engine'));
-    const data = await read(setup);
-    expect([mayHaveData(data), detectVolumes(data)]).toEqual([true, undefined]);
+    expect(mayHaveData(await read(setup))).toBe(true);
   });
 
   it('a node that has left is unknown, unless the record lists its data', async () => {
@@ -101,7 +105,7 @@ it.each([
   const [emptyNode] = (await read(setup)).nodes;
   for (const [i, options] of volumes.entries()) setup.folder.addVolume(`/app-${i}`, options);
   const data = await read(setup);
-  expect(detectVolumes({ ...data, nodes: [emptyNode!, ...data.nodes] })).toBe(hasData);
+  expect(mayHaveData({ ...data, nodes: [emptyNode!, ...data.nodes] })).toBe(hasData);
 });
 
 it('finds the volumes and the trash of local nodes that have left', async () => {

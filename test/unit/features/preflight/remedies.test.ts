@@ -45,7 +45,7 @@ function expectCommandsToApply(remedy: string, before: RawConfig, after: RawConf
   });
   const config = applyDefaults(after, 'test');
   if (remedy.includes('`devcluster down`')) {
-    expect(remedy).toContain('deletes');
+    expect(remedy).toContain('snapshot restore');
     return;
   }
   if (remedy.includes('`devcluster down --keep-data`')) assertKeptDataIsUsable(record, config);

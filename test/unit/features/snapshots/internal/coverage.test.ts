@@ -15,7 +15,7 @@ const createVolume = (id: string, fields: object = {}) => ({ id, isOnRootDisk: t
 
 function assess(volumes: StoredVolume[], trash: TrashEntry[] = [], marathon?: MarathonState) {
   const node = { node: 'node-1', volumes: createListing(volumes), trash: createListing(trash) };
-  return assessCoverage({ nodes: [node], removedNodes: [], secrets: createListing([]) }, marathon);
+  return assessCoverage({ nodes: [node], removedNodes: [] }, marathon);
 }
 
 const listInstances = ({ apps }: Coverage) =>
@@ -27,12 +27,16 @@ it.each<[string, StoredVolume[], TrashEntry[]]>([
   ['the trash with the data of /old', [], [createEntry('/old', { restore: { startedAt: 1, instances: 1 } })]],
   ['the trash with the data of kafka-0', [], [createEntry('/old', { volume: 'kafka-0' })]],
 ])('names as a gap %s', (gap, volumes, trash) => {
-  expect(assess(volumes, trash)).toEqual({ apps: [], hasFiles: false, removals: [], gaps: [gap], failures: [] });
+  expect(assess(volumes, trash).problems).toEqual([`Snapshots can't cover ${gap}`]);
+});
+
+it('ignores an empty volume that no snapshot could hold', () => {
+  expect(assess([createVolume('kafka-0', { isEmpty: true })]).problems).toEqual([]);
 });
 
 it('fails for volumes whose instances only Marathon knows', () => {
   const volumes = [idOf(1, 'a'), idOf(2, 'b'), idOf(3, 'a'), idOf(4, 'b')].map((id) => createVolume(id));
-  expect(assess(volumes)).toMatchObject({ apps: [], gaps: [], failures: [{ data: 'the volumes of /db' }] });
+  expect(assess(volumes).problems).toEqual([expect.stringContaining('which instances the volumes of /db')]);
 });
 
 it('has only the removals with data', () => {

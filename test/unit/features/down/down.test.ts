@@ -4,12 +4,11 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, expect, it, vi } from 'vitest';
 import { withResolvers } from '#support/async/promises';
-import { DevclusterError } from '#support/errors';
+import { DevclusterError, messageOf } from '#support/errors';
+import { createClusterContext } from '../../../../src/cluster/context.ts';
 import type { PlannedRecord } from '../../../../src/cluster/state/record.ts';
-import { decideDown } from '../../../../src/features/down/decide.ts';
-import type { DownCall } from '../../../../src/features/down/types.ts';
-import { saveFinalSnapshots } from '../../../../src/features/snapshots/final-save.ts';
-import { openExpiringStore, openSnapshotStore } from '../../../../src/features/snapshots/store.ts';
+import { runDown } from '../../../../src/features/down/down.ts';
+import { openSnapshotStore } from '../../../../src/features/snapshots/store.ts';
 import type { AgentFolder } from '../../../../src/runtime/types.ts';
 import { holdTime, untilTrue } from '../../../support/fake-time.ts';
 import { useDockerRuntime } from '../../cli/recorded-cluster.ts';
@@ -22,17 +21,8 @@ import {
   useUpstreamAgents,
   writeFile,
 } from '../../cluster/data/cluster-on-disk.ts';
-import { inScript, inTerminal } from '../down-calls.ts';
 
-interface Purpose {
-  name: string;
-  call: DownCall;
-  isShared?: boolean;
-}
-
-const scripted: Purpose = { name: 'a script', call: inScript };
-const undo: Purpose = { name: 'a terminal', call: inTerminal };
-const otherCheckout: Purpose = { name: 'another checkout', call: inScript, isShared: true };
+const otherCheckout = { isShared: true };
 
 const toInterruption = (signal: string) =>
   new DevclusterError('interrupted', 'INTERRUPTED', `Interrupted by ${signal}`, { details: { signal } });
@@ -45,7 +35,8 @@ async function setUp(edit?: (record: PlannedRecord) => void, responses?: Respons
   const { runtime } = cluster;
   runtime.units.set('node-1', 'running');
   holdTime();
-  const stores = [openSnapshotStore, openExpiringStore].map((open) => open(context.env, 'test'));
+  const clusters = { ...createClusterContext(context), runtime: async () => runtime };
+  const store = openSnapshotStore(context.env, 'test');
   const { openAgentFolder } = runtime;
   const onTasksStop = vi.fn(async () => {});
   const readJournal = () => readFile(join(setup.folder.path, 'meta/journal'), 'utf8');
@@ -54,17 +45,20 @@ async function setUp(edit?: (record: PlannedRecord) => void, responses?: Respons
     ...setup,
     runtime,
     onTasksStop,
-    /** Saves the cluster, and tells what `down` would make of the outcome. */
-    async save({ call, isShared = false }: Purpose) {
-      const found = { cluster: 'test', isShared };
-      const save = await saveFinalSnapshots(context, cluster, decideDown(call, found).snapshot!);
-      const { reasonToKeep: reason, messages } = decideDown(call, { ...found, save });
-      if (reason) save.discard();
-      const withoutSnapshot = messages.length > 0 ? 'abandoned' : 'unneeded';
-      const kind = save.hasSnapshot ? 'saved' : withoutSnapshot;
-      return reason ? { kind: 'kept', reason } : { kind, warnings: messages.map(({ text }) => text) };
+    store,
+    /** Runs `down`, and tells what has become of the data. */
+    async save({ isShared = false } = {}) {
+      await clusters.records.write(cluster.record);
+      const request = { name: 'test', keepsData: false, isConfirmed: false, isShared, wait: false };
+      const { failure, isDataKept, saved } = await runDown(context, clusters, {
+        ...request,
+        describeWayBack: () => '',
+      });
+      if (failure) return { kind: 'failed', reason: messageOf(failure.cause) };
+      if (isDataKept) return { kind: 'kept' };
+      return { kind: saved ? 'saved' : 'unneeded' };
     },
-    listRows: () => stores.flatMap(listSavedRows),
+    listRows: () => listSavedRows(store),
     changeDisk(change: (folder: AgentFolder) => Partial<AgentFolder>) {
       runtime.openAgentFolder = (...given) =>
         openAgentFolder(...given).then((folder) => ({ ...folder, ...change(folder) }));
@@ -81,7 +75,7 @@ const beforePacking = (text: string, action: () => unknown) => (folder: AgentFol
 });
 
 it.each([
-  { purpose: scripted, state: 'running' },
+  { purpose: {}, state: 'running' },
   { purpose: otherCheckout, state: 'paused' },
 ] as const)(
   'saves what a task of a $state node writes only as it stops, and starts nothing',
@@ -100,110 +94,84 @@ it("doesn't pass off the volumes of an unfinished restore as complete", async ()
   const { folder, save, paths } = await setUp((record) => Object.assign(record, { phase: 'stopped' }));
   folder.addVolume('/db');
   writeFile(paths.cluster('test').snapshotJournal, JSON.stringify({ command: 'restore', apps: [], swap: {} }));
-  expect(await save(otherCheckout)).toMatchObject({ kind: 'kept' });
-  expect(await save(scripted)).toMatchObject({
-    kind: 'saved',
-    warnings: [expect.stringContaining('interrupted restore')],
-  });
+  expect(await save()).toEqual({ kind: 'failed', reason: expect.stringContaining('interrupted restore') });
 });
 
-it.each([
-  ['process', 'up', 'saved'],
-  ['process', 'stopped', 'unneeded'],
-  ['docker', 'stopped', 'saved'],
-  ['docker', 'kept', 'kept'],
-])('for another checkout, an empty volume of a %s cluster that is %s is %s', async (runtime, phase, kind) => {
-  const { folder, save } = await setUp((record) => Object.assign(record, { runtime, phase }));
-  folder.addVolume('/new', { isEmpty: true });
-  expect((await save(otherCheckout)).kind).toBe(kind);
-});
-
-it('stops nothing for a cluster without data', async () => {
+it('stops nothing for a cluster without data, even for another checkout', async () => {
   const { folder, runtime, save } = await setUp();
   folder.addVolume('/new', { isEmpty: true });
-  expect([await save(scripted), runtime.calls]).toEqual([{ kind: 'unneeded', warnings: [] }, []]);
+  expect(await save(otherCheckout)).toEqual({ kind: 'unneeded' });
+  expect(runtime.calls.join()).not.toContain('stop');
+});
+
+it.each(['running', 'stopped'] as const)('saves nothing if the trash of a %s node is unreadable', async (state) => {
+  const { folder, runtime, save, listRows, changeDisk } = await setUp();
+  runtime.units.set('node-1', state);
+  folder.addVolume('/good');
+  folder.addRemoval('/old');
+  changeDisk(beforePacking('trash', () => Promise.reject(new Error('Cannot open'))));
+  const reason = 'Reading the data of /old on node-1 failed: Cannot open';
+  expect([await save(), listRows()]).toEqual([{ kind: 'failed', reason }, []]);
 });
 
 it.each([
-  { purpose: otherCheckout, state: 'running', kind: 'kept' },
-  { purpose: otherCheckout, state: 'stopped', kind: 'kept' },
-  { purpose: undo, state: 'running', kind: 'kept' },
-  { purpose: undo, state: 'stopped', kind: 'kept' },
-  { purpose: scripted, state: 'running', kind: 'saved' },
-  { purpose: scripted, state: 'stopped', kind: 'saved' },
-] as const)(
-  'with an unreadable volume on a $state node, the rest for $purpose.name is $kind',
-  async ({ purpose, state, kind }) => {
-    const { folder, runtime, save, listRows, changeDisk } = await setUp();
-    runtime.units.set('node-1', state);
-    for (const app of ['/bad', '/good']) folder.addVolume(app);
-    folder.addRemoval('/old');
-    changeDisk(beforePacking('bad#', () => Promise.reject(new Error('Cannot open'))));
-    const reason = 'Reading the data of /bad on node-1 failed: Cannot open';
-    expect([await save(purpose), listRows()]).toEqual(
-      kind === 'kept'
-        ? [{ kind, reason }, []]
-        : [{ kind, warnings: [`The snapshot of 'test' lacks the volumes of /bad. ${reason}.`] }, ['/good', '/old']],
-    );
-  },
-);
-
-it('keeps what no snapshot can hold for another checkout, and in a terminal if nothing else is saved', async () => {
-  const { folder, save } = await setUp();
-  folder.addRemoval('/old', { restore: { startedAt: 1, instances: 1 } });
-  const decide = async () => [(await save(otherCheckout)).kind, (await save(undo)).kind];
-  expect(await decide()).toEqual(['kept', 'kept']);
-  folder.addVolume('/db');
-  expect(await decide()).toEqual(['kept', 'saved']);
+  { localVolumes: [], kind: 'unneeded' },
+  { localVolumes: [{ persistenceId: 'db#data#1' }], kind: 'failed' },
+])("with an upstream agent's own work_dir and the volumes $localVolumes, a save is $kind", async (row) => {
+  const tasks = [{ id: 'db.1', state: 'TASK_RUNNING', localVolumes: row.localVolumes }];
+  const moveAgent = (record: PlannedRecord) => {
+    useUpstreamAgents(record);
+    record.plan.nodes[0]!.agentDir = '/var/lib/own';
+  };
+  const { runtime, save } = await setUp(moveAgent, { '/v2/apps': { apps: [{ id: '/db', tasks }] } });
+  runtime.openAgentFolder = () => Promise.reject(new Error('its work_dir lies elsewhere'));
+  expect((await save()).kind).toBe(row.kind);
 });
 
 it('fails to save what local nodes have left in the folder of a cluster in Docker', async () => {
   const { locateFolder, save } = await setUp((record) => Object.assign(record, { runtime: 'docker' }));
   createAgentFolder(locateFolder('node-9')).addVolume('/db');
-  expect(await save(undo)).toEqual({ kind: 'kept', reason: expect.stringContaining('node-9 ran as a local process') });
+  expect(await save()).toEqual({ kind: 'failed', reason: expect.stringContaining('node-9 ran as a local process') });
 });
 
-it('keeps the volumes of upstream agents in place for another checkout', async () => {
-  const { folder, save } = await setUp(useUpstreamAgents);
-  folder.addVolume('/db');
-  expect(await save(otherCheckout)).toEqual({
-    kind: 'kept',
-    reason: 'Upstream agents keep their volumes in place instead',
-  });
+it.each([
+  ['the volumes of upstream agents', useUpstreamAgents],
+  ['kept data', (record: PlannedRecord) => void Object.assign(record, { phase: 'kept' })],
+])('leaves %s in place for another checkout', async (_title, edit) => {
+  const { folder, save } = await setUp(edit);
+  const volume = folder.addVolume('/db');
+  expect([await save(otherCheckout), existsSync(volume)]).toEqual([{ kind: 'kept' }, true]);
 });
 
 it('removes its snapshots and starts the node again after Ctrl-C', async () => {
-  const { folder, runtime, save, changeDisk, interrupt, paths } = await setUp();
+  const { folder, runtime, save, changeDisk, interrupt, store } = await setUp();
   folder.addVolume('/db');
   folder.addRemoval('/old');
   changeDisk(beforePacking('trash', () => interrupt.abort(toInterruption('SIGINT'))));
-  await expect(save(scripted)).rejects.toThrow('Interrupted');
-  expect([existsSync(paths.expiringSnapshotsDir), runtime.calls.slice(-2)]).toEqual([
-    false,
-    ['stop node-1', 'start node-1'],
-  ]);
+  await expect(save()).rejects.toThrow('Interrupted');
+  expect([existsSync(store.folder), runtime.calls.slice(-2)]).toEqual([false, ['stop node-1', 'start node-1']]);
 });
 
 it.each([
   { size: 50, free: 50.1, kind: 'saved' },
   { size: undefined, free: 0.1, kind: 'saved' },
-  { size: 5, free: 4.9, kind: 'abandoned' },
-])("a script's snapshot of $size GB with $free GB free is $kind", async ({ size, free, kind }) => {
+  { size: 5, free: 4.9, kind: 'failed' },
+])('a snapshot of $size GB with $free GB free is $kind', async ({ size, free, kind }) => {
   const { folder, save, changeDisk, listRows } = await setUp();
   folder.addVolume('/db');
   stubFreeSpace(free);
   changeDisk(() => ({ measureFolder: async () => size && size * 2 ** 30 }));
-  expect([(await save(scripted)).kind, listRows()]).toEqual([kind, kind === 'saved' ? ['/db'] : []]);
+  expect([(await save()).kind, listRows()]).toEqual([kind, kind === 'saved' ? ['/db'] : []]);
 });
 
-it("gives a script's tasks and copy all the time that they take", async () => {
+it('gives the tasks and the copy all the time that they take', async () => {
   const { folder, runtime, save, listRows, onTasksStop, changeDisk } = await setUp();
   folder.addVolume('/db', { isInUse: true });
   const [tasksEnded, diskRead] = [withResolvers<void>(), withResolvers<void>()];
   onTasksStop.mockReturnValue(tasksEnded.promise);
   const readSlowly = vi.fn(() => diskRead.promise);
   changeDisk(beforePacking('db#', readSlowly));
-  const saving = save(scripted);
+  const saving = save();
   for (const [step, end] of [
     [onTasksStop, tasksEnded],
     [readSlowly, diskRead],
@@ -221,54 +189,36 @@ it('gives tasks their whole time after Ctrl-C, since the cluster stays', async (
   folder.addVolume('/db', { isInUse: true });
   const ended = withResolvers<void>();
   onTasksStop.mockReturnValue(ended.promise);
-  const saving = save(scripted).catch((error: Error) => error.message);
+  const saving = save().catch((error: Error) => error.message);
   await untilTrue(() => onTasksStop.mock.calls.length);
   interrupt.abort(toInterruption('SIGINT'));
   await vi.advanceTimersByTimeAsync(60_000);
   await vi.dynamicImportSettled();
   expect(runtime.calls.join()).not.toMatch(/kill|start/);
   ended.resolve();
-  expect([await saving, runtime.calls.at(-1)]).toEqual(['Interrupted by SIGINT', 'start node-1']);
+  expect([await saving, runtime.calls.at(-1)]).toEqual(['Interrupted by SIGINT\nNothing was removed.', 'start node-1']);
 });
 
 it.each(['SIGTERM', 'SIGHUP'])('kills a node that is still stopping after %s, and keeps the data', async (signal) => {
   const { folder, runtime, save, onTasksStop, interrupt, listRows } = await setUp();
-  folder.addVolume('/db', { isInUse: true });
-  const killed = withResolvers<void>();
-  onTasksStop.mockReturnValue(killed.promise);
-  runtime.kill = async () => killed.resolve();
-  const saving = save(scripted);
+  const volume = folder.addVolume('/db', { isInUse: true });
+  onTasksStop.mockReturnValueOnce(new Promise(() => {}));
+  const saving = save();
   await untilTrue(() => onTasksStop.mock.calls.length);
   interrupt.abort(toInterruption(signal));
-  expect([(await saving).kind, listRows()]).toEqual(['kept', []]);
+  await vi.advanceTimersByTimeAsync(1000);
+  expect([(await saving).kind, listRows(), existsSync(volume)]).toEqual(['failed', [], true]);
+  expect(runtime.calls).toContain('kill node-1');
   expect(runtime.calls.join()).not.toContain('start');
 });
 
-it("doesn't wait after SIGTERM for a step that the kill hasn't ended", async () => {
-  const { folder, runtime, save, onTasksStop, interrupt } = await setUp();
-  folder.addVolume('/db', { isInUse: true });
-  onTasksStop.mockReturnValue(new Promise(() => {}));
-  const saving = save(scripted);
-  await untilTrue(() => onTasksStop.mock.calls.length);
-  interrupt.abort(toInterruption('SIGTERM'));
-  await untilTrue(() => runtime.calls.includes('kill node-1'));
-  await vi.advanceTimersByTimeAsync(1000);
-  expect((await saving).kind).toBe('kept');
+it("fails if Marathon can't stop an upstream agent's apps", async () => {
+  // Marathon lists its apps only once.
+  const listApps = vi.fn().mockReturnValueOnce({ apps: [] });
+  const { folder, save, listRows } = await setUp(useUpstreamAgents, { '/v2/apps': listApps });
+  folder.addVolume('/db');
+  expect([(await save()).kind, listRows()]).toEqual(['failed', []]);
 });
-
-it.each([
-  { purpose: scripted, kind: 'saved' },
-  { purpose: undo, kind: 'kept' },
-])(
-  "has the data for $purpose.name $kind if Marathon can't stop an upstream agent's apps",
-  async ({ purpose, kind }) => {
-    // Marathon lists its apps only once.
-    const listApps = vi.fn().mockReturnValueOnce({ apps: [] });
-    const { folder, save, listRows } = await setUp(useUpstreamAgents, { '/v2/apps': listApps });
-    folder.addVolume('/db');
-    expect([(await save(purpose)).kind, listRows()]).toEqual([kind, kind === 'saved' ? ['/db'] : []]);
-  },
-);
 
 it.each([
   { title: 'embedded agents, which give every task its time', edit: undefined, hasJournal: false },
@@ -278,20 +228,20 @@ it.each([
     hasJournal: true,
   },
 ])("doesn't have Marathon stop the apps of $title", async ({ edit, hasJournal }) => {
-  // Marathon lists its apps only once, so an attempt to stop them would fail with a warning.
+  // Marathon lists its apps only once, so an attempt to stop them would fail.
   const listApps = vi.fn().mockReturnValueOnce({ apps: [] });
   const { folder, save, paths } = await setUp(edit, { '/v2/apps': listApps });
   folder.addVolume('/db');
   if (hasJournal) writeFile(paths.cluster('test').snapshotJournal, JSON.stringify({ command: 'restore', apps: [] }));
-  expect(await save(scripted)).toEqual({ kind: 'saved', warnings: [] });
+  expect(await save()).toEqual({ kind: 'saved' });
 });
 
 it('drops a finished part of the copy after SIGTERM', async () => {
-  const { folder, save, changeDisk, interrupt, paths } = await setUp();
+  const { folder, save, changeDisk, interrupt, store } = await setUp();
   folder.addVolume('/db');
   folder.addRemoval('/old');
   changeDisk(beforePacking('trash', () => interrupt.abort(toInterruption('SIGTERM'))));
-  expect([(await save(scripted)).kind, existsSync(paths.expiringSnapshotsDir)]).toEqual(['kept', false]);
+  expect([(await save()).kind, existsSync(store.folder)]).toEqual(['failed', false]);
 });
 
 it.each([
@@ -306,7 +256,7 @@ it.each([
     { unit: 'node-2', cause: 'killed' },
   ];
   Object.assign(runtime, { inspectFailures: async () => failures });
-  expect([(await save(scripted)).kind, onTasksStop.mock.calls.length > 0]).toEqual(['saved', isStopped]);
+  expect([(await save()).kind, onTasksStop.mock.calls.length > 0]).toEqual(['saved', isStopped]);
 });
 
 /** In Docker, a running agent is asked first. The stubbed one responds with 404. */
@@ -319,12 +269,12 @@ function moveToDocker(record: PlannedRecord): void {
 it("saves the disk of a node whose agent responds with 404, and doesn't take it for empty", async () => {
   const { folder, save, listRows } = await setUp(moveToDocker);
   folder.addVolume('/db');
-  expect(await save(undo)).toEqual({ kind: 'saved', warnings: [] });
+  expect(await save()).toEqual({ kind: 'saved' });
   expect(listRows()).toEqual(['/db']);
 });
 
 it('keeps the data of a node whose agent responds with 404, if its disk fails too', async () => {
   const { runtime, save } = await setUp(moveToDocker);
   runtime.openAgentFolder = () => Promise.reject(new Error('no engine'));
-  expect(await save(undo)).toMatchObject({ kind: 'kept' });
+  expect(await save()).toMatchObject({ kind: 'failed' });
 });

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { selectObsoleteSnapshots } from '../../../../../src/features/snapshots/internal/down/obsolete-snapshots.ts';
+import { selectObsoleteSnapshots } from '../../../../src/features/snapshots/down-snapshots.ts';
 
 describe('the snapshots that a run of `down` replaces', () => {
   const own = { cluster: 'shop', isAutomatic: false, undo: { folder: '/main' } };
   const shared = { cluster: 'shop', isAutomatic: true };
-  type Kind = typeof shared & { undo?: { folder?: string }; name?: string };
+  type Kind = typeof shared & { undo?: { folder?: string } };
   const at = (day: number, kind: Kind) => ({ name: `down-${day}`, createdAt: `2026-01-0${day}`, ...kind });
   /** Returns what is obsolete if `oldest` is followed by three runs of the kind `newer`. */
   const select = (oldest: Kind, newer: Kind) =>
@@ -26,10 +26,8 @@ describe('the snapshots that a run of `down` replaces', () => {
   it.each<[string, Kind, Kind]>([
     ['a snapshot for another checkout', shared, own],
     ['an undo, by snapshots for another checkout', own, shared],
-    ["the undo of a worktree's cluster", { ...own, cluster: 'shop-fix' }, own],
     ['the undo of another clone', { ...own, undo: { folder: '/clone' } }, own],
     ["the user's own snapshot", { cluster: 'shop', isAutomatic: false }, own],
-    ['a copy under another name', { ...own, name: 'keep' }, own],
   ])('spare %s', (_, oldest, newer) => {
     expect(select(oldest, newer)).toEqual([]);
   });
@@ -40,15 +38,4 @@ describe('the snapshots that a run of `down` replaces', () => {
     const obsolete = selectObsoleteSnapshots(snapshots, at(1, own), () => true);
     expect(obsolete.map(({ name }) => name)).toEqual(['down-2', 'down-2-trash-a']);
   });
-});
-
-it('lets the snapshots of stopped nodes replace only each other', () => {
-  const snapshots = [1, 2, 3, 4, 5].map((day) => ({
-    name: `down-${day}`,
-    createdAt: `2026-03-0${day}T00:00:00Z`,
-    cluster: 'shop',
-    isAutomatic: false,
-    undo: day === 1 ? {} : { isOfStoppedNodes: true },
-  }));
-  expect(selectObsoleteSnapshots(snapshots, snapshots[4]!, () => true).map(({ name }) => name)).toEqual(['down-2']);
 });
