@@ -6,11 +6,11 @@ description: >-
 inputs:
   run:
     description: >-
-      Shell commands that need the cluster. It is stopped afterwards, even if they fail. Without it the cluster
-      stays for the steps that follow; stop it with a last step that has `stop: true` and `if: always()`.
+      Shell commands that need the cluster. It is removed with its data afterwards, even if they fail. Without it the
+      cluster stays for the steps that follow; stop it with a last step that has `stop: true` and `if: always()`.
     default: ''
   stop:
-    description: Stop the cluster of an earlier step, instead of starting one
+    description: Remove the cluster of an earlier step with its data, instead of starting one
     default: 'false'
   options:
     description: Options of `devcluster up`, such as --runtime process, on one or several lines
@@ -62,7 +62,7 @@ runs:
           runner=$(printf %s "$RUNNER_NAME" | tr '[:upper:]' '[:lower:]' | tr -cs 'a-z0-9' - | cut -c 1-16)
           NAME=ci-$runner-$(printf %s "$RUNNER_NAME $RUNNER_TEMP" | cksum | cut -d ' ' -f 1)
           # This is the job's first use, so what is there was left by a job that was killed.
-          "$command" down --quiet --cluster "$NAME"
+          "$command" down --yes --quiet --cluster "$NAME"
         fi
         # Before `up`, whose failure the steps below report.
         printf '%s\n' "DEVCLUSTER=$command" "DEVCLUSTER_NAME=$NAME" >> "$GITHUB_ENV"
@@ -114,4 +114,4 @@ runs:
       env:
         NAME: ${{ inputs.name }}
       # Without the variable no cluster was started.
-      run: test -z "$DEVCLUSTER" || "$DEVCLUSTER" down --cluster "${NAME:-$DEVCLUSTER_NAME}"
+      run: test -z "$DEVCLUSTER" || "$DEVCLUSTER" down --yes --cluster "${NAME:-$DEVCLUSTER_NAME}"

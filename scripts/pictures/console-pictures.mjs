@@ -95,6 +95,6 @@ try {
   }
   await browser.close();
 } finally {
-  await devcluster('down', '--quiet');
+  await devcluster('down', '--yes', '--quiet');
   await rm(folder, { recursive: true, force: true });
 }
