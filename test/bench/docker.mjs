@@ -40,7 +40,7 @@ try {
   }
   table();
 } finally {
-  for (const runtime of ['docker', 'process']) await devcluster(of(runtime), 'down').catch(() => {});
+  for (const runtime of ['docker', 'process']) await devcluster(of(runtime), 'down', '--yes').catch(() => {});
   rmSync(state, { recursive: true, force: true });
 }
 

@@ -369,7 +369,7 @@ describe.skipIf(none)(title, () => {
       await run(line);
       const screen = await createTypist(workspace, { columns: 200 }).run(`devcluster down -c ${workspace.cluster}`);
       await run('up');
-      await run(`snapshot restore ${/restore (undo-\S+)/.exec(screen)?.[1] ?? screen}`);
+      await run(`snapshot restore ${/restore (down-\S+)/.exec(screen)?.[1] ?? screen}`);
       await expectRows('/saved/db', 'data/rows');
     }
   });

@@ -1,5 +1,5 @@
 /** @module-tag release */
-// What a plain `down` in a terminal saves while nodes are down, and what it says about secrets.
+// What a plain `down` in a terminal saves while nodes are down.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect } from 'vitest';
@@ -32,7 +32,6 @@ describe.skipIf(skipped(!noTerminal(), '`down` of stopped nodes', noTerminal() ?
       const rows = fillVolumes(workspace, 'precious');
       await workspace.run(...command.split(' '), '--json').json();
       const screen = await createTypist(workspace).run('devcluster down');
-      expect(screen).toMatch(/can be undone[\s\S]*press Ctrl-C/);
       expect(readStarts(workspace)).toBe('xx');
 
       await up(workspace, 2);
@@ -43,7 +42,7 @@ describe.skipIf(skipped(!noTerminal(), '`down` of stopped nodes', noTerminal() ?
     },
   );
 
-  it('saves pods and the trash after `stop`, and lists them last for scripts', async ({ workspace, cluster: _ }) => {
+  it('saves pods and the trash after `stop`', async ({ workspace, cluster: _ }) => {
     const definitions = [volumeApp('/data/old'), volumePod('/data/pair')];
     await deploy(workspace, ...definitions);
     await workspace.run('snapshot', 'save', 'mine', '--json').json();
@@ -53,13 +52,11 @@ describe.skipIf(skipped(!noTerminal(), '`down` of stopped nodes', noTerminal() ?
     const typist = createTypist(workspace, { columns: 120 });
     await typist.run('devcluster down');
     const { snapshots } = await workspace.run('snapshot', 'list', '--json').json<{ snapshots: { name: string }[] }>();
-    expect(snapshots.map(({ name }) => name).join(' ')).toMatch(/^mine down-\S+ down-\S+-trash-\w+$/);
-    expect((await workspace.run('snapshot', 'list')).stdout).toMatch(/APPS\nmine/);
-    expect(await typist.run('devcluster snapshot list')).toMatch(/APPS\ndown-/);
+    expect(snapshots.map(({ name }) => name).join(' ')).toMatch(/^down-\S+ down-\S+-trash-\w+ mine$/);
 
     await up(workspace, 1);
     await deploy(workspace, ...definitions);
-    for (const { name } of snapshots.slice(1)) await workspace.run('snapshot', 'restore', name, '--json').json();
+    for (const { name } of snapshots.slice(0, -1)) await workspace.run('snapshot', 'restore', name, '--json').json();
     expect(readVolumes(workspace)).toEqual(rows);
   });
 
@@ -74,18 +71,5 @@ describe.skipIf(skipped(!noTerminal(), '`down` of stopped nodes', noTerminal() ?
     await up(workspace, 2);
     await expect.poll(() => readStarts(workspace)).toBe('xxxx');
     expect(readVolumes(workspace)).toEqual(rows);
-  });
-
-  it('names only the secrets that no source brings back, and saves no snapshot for them', async ({ workspace }) => {
-    const write = (file: string, text: string) => writeFileSync(join(workspace.folder, file), text);
-    write('devcluster.yml', 'secrets: { SAME: { file: same }, CHANGED: { file: changed } }\n');
-    for (const file of ['same', 'changed']) write(file, 'first-value');
-    await up(workspace, 1);
-    const typist = createTypist(workspace, { columns: 200 });
-    await typist.run('echo typed-value | devcluster secret set TYPED');
-    write('changed', 'second-value');
-    expect(await typist.run('devcluster down')).toMatch(
-      /the secrets CHANGED, TYPED\n.*can't be undone[\s\S]*press Ctrl-C[\s\S]*Its data is deleted/,
-    );
   });
 });

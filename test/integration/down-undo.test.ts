@@ -1,8 +1,7 @@
-// The snapshot that `down` saves for a person in a terminal, and the data of nodes that have left the cluster.
+// The way back after `down`, and the data of nodes that have left the cluster.
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect } from 'vitest';
-import { withSnapshotFile } from '../../src/features/snapshots/internal/file.ts';
 import { skipped } from '../support/skipped.ts';
 import { noTerminal } from '../support/terminal.ts';
 import { it } from './fixture.ts';
@@ -15,16 +14,16 @@ describe.skipIf(skipped(!noTerminal(), '`down` in a terminal', noTerminal() ?? '
     await deploy(workspace, ...definitions);
     const rows = fillVolumes(workspace, 'precious');
     const screen = await createTypist(workspace).run('devcluster down');
-    expect(screen).toMatch(/A snapshot of that data is saved first, unless you add --yes\.\n[\s\S]*press Ctrl-C/);
     expect(screen).toMatch(/The data is saved \([\d.]+ kB\)\. To restore it:/);
     const [, name] = /^ {2}devcluster snapshot restore (\S+)/m.exec(screen)!;
 
-    await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json();
+    const up = () => workspace.run('up', '--nodes', '1', '--no-samples');
+    expect((await up()).stderr).toContain(`snapshot restore ${name}`);
     await deploy(workspace, ...definitions);
-    const { file } = await workspace.run('snapshot', 'restore', name!, '--json').json<{ file: string }>();
+    await workspace.run('snapshot', 'restore', name!, '--json').json();
     expect(readVolumes(workspace)).toEqual(rows);
-    // Release 0.7.0 replaces the snapshots that have this flag.
-    expect(await withSnapshotFile(file, async ({ manifest }) => manifest.isAutomatic)).toBe(false);
+    await workspace.run('down', '--yes');
+    expect((await up()).stderr).not.toContain('snapshot');
     await workspace.run('snapshot', 'remove', name!, '--json').json();
     await workspace.run('down', '--yes');
     expect(readdirSync(workspace.stateHome)).toEqual([]);
@@ -70,12 +69,40 @@ describe.skipIf(skipped(!noTerminal(), '`down` in a terminal', noTerminal() ?? '
     const rows = fillVolumes(workspace, 'precious');
     // A file in the place of the snapshots' folder keeps them from being written.
     writeFileSync(join(workspace.stateHome, 'devcluster/.snapshots'), '');
-    expect(await createTypist(workspace).run('devcluster down')).toContain('No snapshot could be saved.');
+    expect(await createTypist(workspace).run('devcluster down')).toContain("can't be saved");
     expect(readVolumes(workspace)).toEqual(rows);
   });
 });
 
-it('names the volumes of a node that has left, and keeps them for another checkout', async ({ workspace }) => {
+it('gives the next `up` the secrets without a source, even after an `up` that was interrupted', async ({
+  workspace,
+}) => {
+  const write = (file: string, content: object) => writeFileSync(join(workspace.folder, file), JSON.stringify(content));
+  const configure = (cmd: string) => {
+    write('app.json', { id: '/web', cmd, cpus: 0.1, mem: 32, env: { KEY: '{{secret.KEY}}' } });
+    write('devcluster.yml', { nodes: 1, samples: false, apps: ['app.json'] });
+  };
+  await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json();
+  writeFileSync(join(workspace.folder, 'values'), 'KEY=only-copy\n');
+  await workspace.run('secret', 'import', 'values', '--json').json();
+  await workspace.run('down', '--json').json();
+
+  const pidFile = join(workspace.folder, 'pid');
+  configure(`kill -INT "$(cat '${pidFile}')"; exit 1`);
+  const interrupted = workspace.spawn('up');
+  writeFileSync(pidFile, `${interrupted.child.pid}`);
+  expect([(await interrupted.ended).code, await workspace.run('list', '--json').json()]).toEqual([130, []]);
+
+  configure('exec sleep 100000');
+  await workspace.run('up', '--json').json();
+  expect((await workspace.run('exec', '/web', '--', 'printenv', 'KEY')).stdout).toBe('only-copy\n');
+  // The kept copy is used up, so a removed secret doesn't return.
+  await workspace.run('secret', 'remove', 'KEY', '--yes', '--json').json();
+  await workspace.run('down', '--json').json();
+  expect(readdirSync(workspace.stateHome)).toEqual([]);
+});
+
+it('names the volumes of a node that has left, and keeps them', async ({ workspace }) => {
   const [first, second] = [2, 1].map((nodes) => {
     const folder = join(workspace.folder, `with-${nodes}`);
     mkdirSync(folder);
@@ -92,6 +119,9 @@ it('names the volumes of a node that has left, and keeps them for another checko
   const saved = await second!.run('snapshot', 'save', 'part', '--json');
   expect([JSON.parse(saved.stdout).apps, saved.stderr]).toEqual([['/data/near'], expect.stringContaining(gap)]);
   const removed = await second!.run('down', '--json');
-  expect([JSON.parse(removed.stdout).dataKept, removed.stderr]).toEqual([true, expect.stringContaining(gap)]);
+  expect(JSON.parse(removed.stdout)).toMatchObject({
+    dataKept: true,
+    error: { message: expect.stringContaining(gap) },
+  });
   expect(readVolumes(workspace)).toEqual(rows);
 });

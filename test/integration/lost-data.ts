@@ -18,7 +18,7 @@ export const postgres = existsSync(versions)
 
 /** Runs the first command of devcluster in a text that matches. */
 export async function follow(workspace: Workspace, { stdout, stderr }: Result, command: RegExp): Promise<Result> {
-  const commands = [...`${stdout}${stderr}`.matchAll(/devcluster(?:\.js)? ([^`'\n]+)[`']/g)].map(
+  const commands = [...`${stdout}${stderr}`.matchAll(/devcluster(?:\.js)? ([^`'\n#]+?) *(?:[`'#]|$)/gm)].map(
     ([, words = '']) => words,
   );
   const found = commands.find((words) => command.test(words));

@@ -349,12 +349,12 @@ describe('`down` in a second checkout', { tags: ['release'] }, () => {
     writeFileSync(join(workspace.stateHome, 'devcluster/.snapshots'), '');
     const kept = await second.run('down');
     rmSync(join(workspace.stateHome, 'devcluster/.snapshots'));
-    expect([kept.code, kept.stdout]).toEqual([0, expect.stringContaining('Its data is kept')]);
+    expect([kept.code, kept.stderr]).toEqual([3, expect.stringContaining('so it is kept')]);
     expect(await second.run('down', '--json').json()).toMatchObject({ dataKept: true });
     await first.run('up', '--json').json();
     expect(readVolumes(workspace)).toEqual(rows);
-    expect(kept.stdout).toContain(`down -c ${workspace.cluster}\``);
-    await second.run('down', '-c', workspace.cluster, '--json').json();
+    expect(kept.stderr).toContain(`down -c ${workspace.cluster} --yes\n`);
+    await second.run('down', '-c', workspace.cluster, '--yes', '--json').json();
     expect(readVolumes(workspace)).toEqual([]);
   });
 

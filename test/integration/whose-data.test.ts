@@ -154,7 +154,7 @@ it.skipIf(noGit).for(cases)(
         if (layout.kind === 'subfolder') expect(result.stdout + result.stderr, label).not.toMatch(/belongs to|down-\d/);
       }
     } finally {
-      await workspace.run('down', '--all');
+      await workspace.run('down', '--all', '--yes');
     }
   },
 );

@@ -14,7 +14,7 @@ import { openSnapshotStore } from '../../features/snapshots/store.ts';
 import { readConfiguration, withScope } from '../cluster/configuration.ts';
 import { createUnsavedError, describeRemoval, describeWayBack, findFirstSnapshot } from '../cluster/down-text.ts';
 import { readRecordIfIntact, resolveProjectName, toClusterContext } from '../cluster/open-cluster.ts';
-import { warnOfOtherProject } from '../cluster/wrong-cluster.ts';
+import { findNameConflict, warnOfOtherProject } from '../cluster/wrong-cluster.ts';
 import type { Context } from '../commands.ts';
 import { toErrorReport } from '../failures/errors.ts';
 
@@ -31,7 +31,9 @@ async function removeOne(context: DownContext & { scope: Scope }): Promise<numbe
   const keepsData = context.options.keepData === true;
   const { cluster: name, isClusterNamed: isNamed } = scope;
   const [project, record] = await Promise.all([resolveProjectName(context), readRecordIfIntact(context, name)]);
-  await warnOfOtherProject(context, scope, record);
+  // A variable that hides the file's name is worth a warning here even if the cluster is no other project's.
+  const hiddenName = warnOfOtherProject(context, scope, record) ? undefined : findNameConflict(scope, record);
+  if (hiddenName) context.progress.warn(hiddenName.warning);
   const otherProjects = isNamed || !isPlanned(record) ? [] : listOtherProjects(record, scope, context.cwd);
   const isShared = !keepsData && otherProjects.length > 0;
   const readSecretSources = isNamed ? undefined : () => readConfiguredSources(context);

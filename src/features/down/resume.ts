@@ -25,6 +25,6 @@ export async function resumeAfterDown(context: OperationContext, cluster: UpResu
   );
   if (snapshot)
     context.progress.note(
-      adaptCommands`The volumes start empty. To get their data back: devcluster snapshot restore ${snapshot.name}`,
+      adaptCommands`The volumes start empty; \`devcluster snapshot restore ${snapshot.name}\` brings back what \`down\` has saved.`,
     );
 }
