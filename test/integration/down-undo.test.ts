@@ -1,5 +1,5 @@
 // The way back after `down`, and the data of nodes that have left the cluster.
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect } from 'vitest';
 import { skipped } from '../support/skipped.ts';
@@ -124,4 +124,18 @@ it('names the volumes of a node that has left, and keeps them', async ({ workspa
     error: { message: expect.stringContaining(gap) },
   });
   expect(readVolumes(workspace)).toEqual(rows);
+});
+
+it('`prune` spares running nodes whose record is lost, and `up` brings their data back', async ({
+  workspace,
+  cluster: _,
+}) => {
+  await deploy(workspace, volumeApp('/data/db'));
+  const rows = fillVolumes(workspace, 'precious');
+  rmSync(join(workspace.stateHome, 'devcluster', workspace.cluster, 'cluster.json'));
+  expect((await workspace.run('prune', '--yes')).stderr).toContain(`down -c ${workspace.cluster} --yes`);
+  await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json();
+  await expect
+    .poll(async () => (await workspace.run('exec', '/data/db', '--', 'cat', 'data/rows')).stdout)
+    .toBe(rows[0]);
 });

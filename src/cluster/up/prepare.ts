@@ -1,9 +1,10 @@
 // The first step of `up`: it checks the configuration against the stored record, and creates the record of a new cluster.
 
-import { chooseComponentEngine } from '../../components/image-sets.ts';
+import { appGraceMs } from '#protocols/devcluster/graceful-stops';
 import { amendError } from '#support/errors';
 import { adviseRecreation } from '#support/recreation-advice';
 import { chooseWording } from '#support/wording';
+import { chooseComponentEngine } from '../../components/image-sets.ts';
 import { newMarathonPrincipal } from '../../components/marathon.ts';
 import { resolveEngine } from '../../config/defaults.ts';
 import { isIsolated } from '../../config/isolation.ts';
@@ -70,6 +71,9 @@ export async function prepareRun(context: ClusterContext, options: UpOptions): P
     await context.records.write(record);
     options.onRecordCreated?.();
   }
+  // Local nodes whose record is lost may still run, on addresses that the new nodes don't get.
+  if (!storedRecord && record.hasData && record.runtime === 'process')
+    await (await context.runtime('process')).remove(record.name, { keepData: true, graceMs: appGraceMs });
 
   const timings = { startedMs, pullSeconds: 0, stopSeconds: 0, imagesMs: startedMs };
   const existing = findExistingState(record);
