@@ -67,7 +67,7 @@ describe.skipIf(skipped(!noTerminal(), '`down` of stopped nodes', noTerminal() ?
     await workspace.run('stop', 'node-2', '--json').json();
     // A file in the place of the snapshots' folder keeps them from being written.
     writeFileSync(join(workspace.stateHome, 'devcluster/.snapshots'), '');
-    expect(await createTypist(workspace).run('devcluster down')).toContain('kept for the next `up`');
+    expect(await createTypist(workspace).run('devcluster down', 3)).toContain('kept for the next `up`');
     await up(workspace, 2);
     await expect.poll(() => readStarts(workspace)).toBe('xxxx');
     expect(readVolumes(workspace)).toEqual(rows);

@@ -69,7 +69,7 @@ describe.skipIf(skipped(!noTerminal(), '`down` in a terminal', noTerminal() ?? '
     const rows = fillVolumes(workspace, 'precious');
     // A file in the place of the snapshots' folder keeps them from being written.
     writeFileSync(join(workspace.stateHome, 'devcluster/.snapshots'), '');
-    expect(await createTypist(workspace).run('devcluster down')).toContain("can't be saved");
+    expect(await createTypist(workspace).run('devcluster down', 3)).toContain("can't be saved");
     expect(readVolumes(workspace)).toEqual(rows);
   });
 });
@@ -95,7 +95,7 @@ it('gives the next `up` the secrets without a source, even after an `up` that wa
 
   configure('exec sleep 100000');
   await workspace.run('up', '--json').json();
-  expect((await workspace.run('exec', '/web', '--', 'printenv', 'KEY')).stdout).toBe('only-copy\n');
+  expect((await workspace.spawn('exec', '/web', '--', 'printenv', 'KEY').ended).stdout).toBe('only-copy\n');
   // The kept copy is used up, so a removed secret doesn't return.
   await workspace.run('secret', 'remove', 'KEY', '--yes', '--json').json();
   await workspace.run('down', '--json').json();
@@ -136,6 +136,6 @@ it('`prune` spares running nodes whose record is lost, and `up` brings their dat
   expect((await workspace.run('prune', '--yes')).stderr).toContain(`down -c ${workspace.cluster} --yes`);
   await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json();
   await expect
-    .poll(async () => (await workspace.run('exec', '/data/db', '--', 'cat', 'data/rows')).stdout)
+    .poll(async () => (await workspace.spawn('exec', '/data/db', '--', 'cat', 'data/rows').ended).stdout)
     .toBe(rows[0]);
 });

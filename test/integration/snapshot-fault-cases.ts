@@ -19,7 +19,7 @@ const numberSteps = (kind: string, count: number) => Array.from({ length: count 
 /** The steps that pause-at-step.cjs reports for two apps with four volumes. A test keeps these lists complete. */
 export const steps: Record<Operation, string[]> = {
   save: [
-    ...['journal 1', 'journal 2', ...numberSteps('stop', 2), 'journal 3', ...numberSteps('download', 4)],
+    ...[...numberSteps('journal', 3), ...numberSteps('stop', 2), 'journal 4', ...numberSteps('download', 4)],
     ...[...numberSteps('start', 2), 'publish 1', 'close 1', 'wait 1'],
   ],
   restore: [

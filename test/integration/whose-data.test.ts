@@ -151,7 +151,8 @@ it.skipIf(noGit).for(cases)(
             for (const row of [...gone, ...emptied].filter(isForeign))
               expect(hasWayBack(workspace, cluster, row, result), `${row} after ${label}`).toBe(true);
         }
-        if (layout.kind === 'subfolder') expect(result.stdout + result.stderr, label).not.toMatch(/belongs to|down-\d/);
+        if (layout.kind === 'subfolder')
+          expect(result.stdout + result.stderr, label).not.toMatch(/belongs to|Another checkout/);
       }
     } finally {
       await workspace.run('down', '--all', '--yes');
