@@ -81,9 +81,9 @@ describe('other data', { tags: ['release'] }, () => {
   }
 
   /** For each instance of the pod, the words in its volumes. */
-  async function wordsOn(node: number): Promise<string[]> {
+  async function wordsOn(node: number, role = 'pods'): Promise<string[]> {
     const { marathon, cluster } = (await open(new AbortController().signal)).destination;
-    const folder = join(cluster.plan.nodes[node]!.allocation.dataDir, 'mesos-agent/volumes/roles/pods');
+    const folder = join(cluster.plan.nodes[node]!.allocation.dataDir, 'mesos-agent/volumes/roles', role);
     const read = ({ persistenceId }: { persistenceId: string }) =>
       readFile(join(folder, persistenceId, 'word'), 'utf8');
     const { instances } = (await marathon.pods())[0]!;
@@ -212,6 +212,39 @@ describe('other data', { tags: ['release'] }, () => {
     expect([await hostOf(), restored.stderr]).toEqual([host, expect.not.stringContaining('has moved')]);
     await workspace.run('rollback', '/keep/empty');
     expect((await marathon.app('/keep/empty')).instances).toBe(1);
+  });
+
+  test("a renamed app gets its data by the notice's command, also in a volume with another name", async () => {
+    const deployAs = async (id: string, containerPath: string) => {
+      const container = { type: 'MESOS', volumes: [{ containerPath, mode: 'RW', persistent: { size: 5 } }] };
+      const app = { id, role: 'keep', mem: 16, ...sleepAfter(`echo ${id} >> ${containerPath}/rows`), container };
+      await write('group.json', { id: '/keep', apps: [app] });
+      return workspace.run('deploy', 'group.json');
+    };
+    const readRows = async () => (await workspace.spawn('exec', '/keep/new', '--', 'cat', 'db/rows')).stdout;
+    const restoreAsNew = () => workspace.run('trash', 'restore', '/keep/old', '--as', '/keep/new');
+    await deployAs('old', 'data');
+    await workspace.run('remove', '/keep/old', '--json').json();
+    await deployAs('old', 'data');
+    expect((await restoreAsNew()).stderr).toContain('/keep/old is still deployed');
+    await follow(workspace, await deployAs('new', 'db'), /^trash restore \/keep\/old --as \/keep\/new$/);
+    expect(await readRows()).toBe('old\nnew\n');
+    // The trash still has the first removal of the old app, which a repetition must not take.
+    expect((await restoreAsNew()).stderr).toContain('/keep/new has been restored since');
+    const { removals } = await workspace
+      .run('trash', 'list', '/keep/new', '--json')
+      .json<{ removals: { id: string }[] }>();
+    await workspace.run('trash', 'restore', '/keep/new', '--id', removals[0]!.id, '--json').json();
+    expect(await readRows()).toBe('new\nnew\n');
+  });
+
+  test("`--as` creates a pod that isn't deployed, with the role of its new group", async () => {
+    await deployPod('node-1');
+    const words = await wordsOn(0);
+    await workspace.run('remove', '/pods', '--json').json();
+    const restored = await workspace.run('trash', 'restore', '/pods/pair', '--as', 'other/twins', '--json').json();
+    expect(restored).toMatchObject({ app: '/other/twins', volumes: 4, instances: 2 });
+    expect(await wordsOn(0, 'other')).toEqual(words);
   });
 
   test('a restore to another node says so, and keeps holes and exact times', async () => {

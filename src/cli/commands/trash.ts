@@ -36,6 +36,10 @@ export async function run(context: Context<'trash'>): Promise<void> {
     throw new DevclusterError('usage', 'USAGE', 'Name the app to restore', {
       hint: adaptCommands('`devcluster trash` lists them.'),
     });
+  if (context.options.as !== undefined && (action !== 'restore' || normalizeId(context.options.as) === '/'))
+    throw new DevclusterError('usage', 'USAGE', '--as names the app or pod that a restore gives the data to', {
+      hint: `For example: ${restoreCommand('/shop/files', undefined, '/shop/media')}.`,
+    });
   const destination = withTimeout(
     createClusterDestination(context, await openCluster(context)),
     context.options.timeout,
@@ -113,10 +117,14 @@ async function restore(context: Context<'trash'>, destination: ClusterDestinatio
     throw new DevclusterError('notFound', 'NOT_IN_TRASH', `${app} can't be restored: these agents have no trash`, {
       hint: adaptCommands('`devcluster up` upgrades the nodes, which then keep the data of apps that you remove.'),
     });
-  await finishSnapshotOfApp(context, destination.cluster, app);
+  const target = normalizeId(context.options.as ?? app);
+  await finishSnapshotOfApp(context, destination.cluster, target);
   const options = await readDeployOptions(context, destination);
-  const restored = await restoreRemoval(context, destination, { app, id: context.options.id }, options);
+  const restored = await restoreRemoval(context, destination, { app, id: context.options.id, target }, options);
   await warnOfDueJobs(context, destination);
   const instances = restored.instances > 1 ? `, in ${restored.instances} instances` : '';
-  context.output.result(restored, `restored: ${app} runs with its data${instances}`);
+  context.output.result(
+    restored,
+    `restored: ${target} runs with ${target === app ? 'its data' : `the data of ${app}`}${instances}`,
+  );
 }

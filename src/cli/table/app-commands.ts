@@ -192,6 +192,7 @@ export const appCommands = [
     ],
     options: [
       { flags: '--id <id>', summary: 'only this removal, by its id in `trash list`' },
+      { flags: '--as <app>', summary: 'give the data to this app or pod instead, as after a rename' },
       timeoutOption,
       forceOption,
     ],

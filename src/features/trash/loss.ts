@@ -8,6 +8,8 @@ export interface DataLoss {
    * values name the reason why it is deleted.
    */
   outcome: 'trash' | 'later' | 'target' | 'upstream' | 'noSidecar' | 'workDir' | 'unreachable' | 'disk';
+  /** The app that may be this one under a new id. */
+  successor?: string | undefined;
 }
 
 export const workDirReason =
@@ -32,14 +34,16 @@ export function isRestorable({ outcome }: DataLoss): boolean {
   return explainMissingTrash(outcome) === undefined;
 }
 
-export function restoreCommand(app: string, id?: string): string {
-  return adaptCommands`\`devcluster trash restore ${app}${id === undefined ? '' : ` --id ${id}`}\``;
+/** @param target the app that gets the data */
+export function restoreCommand(app: string, id?: string, target = app): string {
+  const options = `${id === undefined ? '' : ` --id ${id}`}${target === app ? '' : ` --as ${target}`}`;
+  return adaptCommands`\`devcluster trash restore ${app}${options}\``;
 }
 
-export function describeLoss({ app, outcome }: DataLoss): string {
+export function describeLoss({ app, outcome, successor = 'NEW_ID' }: DataLoss): string {
   const why = explainMissingTrash(outcome);
   if (outcome === 'workDir') return `Removing ${app} can't be undone: ${why}, and those of any other app are deleted.`;
   if (why) return `Removing ${app} deletes its data, which can't be restored: ${why}.`;
   const when = outcome === 'later' ? ' when its node is back' : '';
-  return `Removing ${app} moves its data to the trash${when}; ${restoreCommand(app)} brings both back.`;
+  return `Removing ${app} moves its data to the trash${when}; ${restoreCommand(app)} brings both back. If you have renamed it, use ${restoreCommand(app, undefined, successor)}.`;
 }

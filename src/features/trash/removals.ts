@@ -87,14 +87,17 @@ export function hasUsableData(removal: Removal): boolean {
 /**
  * Chooses the removal for `trash restore APP`: an unfinished restore, or else the newest removal, preferably with data.
  * After a completed restore it chooses none, so that repeating the command doesn't replace the data again.
+ * @param target the app that gets the data
  */
-export function defaultRemoval(removals: readonly Removal[], app: string): Removal | undefined {
-  const appRemovals = removals.filter((each) => each.app === app);
+export function defaultRemoval(removals: readonly Removal[], app: string, target = app): Removal | undefined {
+  const appRemovals = removals.filter(
+    (each) => each.app === app || (each.app === target && each.reason === 'replaced'),
+  );
   // A restore moves the data that it replaces to the trash, with the reason `replaced`.
   const lastRestoreIndex = appRemovals.findIndex(({ reason }) => reason === 'replaced');
   const sinceRestore = lastRestoreIndex < 0 ? appRemovals : appRemovals.slice(0, lastRestoreIndex);
   return (
-    appRemovals.find(({ isUnfinished }) => isUnfinished) ??
+    appRemovals.find((each) => each.app === app && each.isUnfinished) ??
     sinceRestore.find(hasUsableData) ??
     sinceRestore.find(hasData) ??
     sinceRestore[0]
@@ -105,9 +108,14 @@ export function defaultRemoval(removals: readonly Removal[], app: string): Remov
  * Returns the timestamp under which the data that a restore replaces goes to the trash. A resumed restore reuses its
  * timestamp.
  */
-export function replacementTime({ app, entries }: Removal, removals: readonly Removal[], now: number): number {
+export function replacementTime(
+  { app, entries }: Removal,
+  removals: readonly Removal[],
+  now: number,
+  target = app,
+): number {
   const interrupted = entries.find(({ restore }) => restore?.into !== undefined)?.restore;
-  return interrupted?.startedAt ?? chooseRemovalTime(app, removals, now);
+  return interrupted?.startedAt ?? chooseRemovalTime(target, removals, chooseRemovalTime(app, removals, now));
 }
 
 /** A new removal sorts after the app's other removals, whose clock a test may have advanced. */
@@ -121,10 +129,12 @@ export function chooseRemovalTime(app: string, removals: readonly Removal[], now
  * instance stay together, also with those that an interrupted restore has moved. Otherwise the youngest instances are
  * chosen, on the same node if possible.
  * @param holders the app's instances, oldest first
+ * @param newName the name of each instance's only volume, if that isn't the name in the trash
  */
 export function assignVolumes(
   entries: readonly LocatedTrashEntry[],
   holders: readonly VolumeHolder[],
+  newName?: string,
 ): Map<string, { node: string; volume: string }> | undefined {
   const instances = [...new Set(entries.map(({ instance }) => instance))];
   const holderByInstance = new Map<string, VolumeHolder | undefined>();
@@ -146,7 +156,9 @@ export function assignVolumes(
   const assigned = new Map<string, { node: string; volume: string }>();
   for (const { id, instance, volume: old } of entries) {
     const holder = holderByInstance.get(instance);
-    const volume = holder?.volumes.find((each) => parseVolume(each.id)?.name === parseVolume(old)?.name)?.id;
+    const volume = holder?.volumes.find(
+      (each) => parseVolume(each.id)?.name === (newName ?? parseVolume(old)?.name),
+    )?.id;
     if (!holder || volume === undefined) return undefined;
     assigned.set(id, { node: holder.node, volume });
   }

@@ -30,6 +30,7 @@ import { readDataLabel } from '../catalog/data-info.ts';
 import { adoptRestoredData } from '../catalog/data-label.ts';
 import { catalogGroup } from '../catalog/installed.ts';
 import type { OperationContext } from '../context.ts';
+import { isPod } from '../definitions/definition.ts';
 import { declaredVolumes } from '../definitions/volumes.ts';
 import type { MarathonChange } from '../rollout/change.ts';
 import { type DeployOptions, runDeployment } from '../rollout/run-deployment.ts';
@@ -44,13 +45,14 @@ import { describeEvictions } from './evictions.ts';
 import {
   type CurrentApp,
   findHolders,
+  findNewVolumeName,
   formatNodesDownHint,
   instancesIn,
   planCreation,
   readCurrent,
   storedDefinition,
 } from './internal/restored-app.ts';
-import { selectRemoval } from './internal/select-removal.ts';
+import { type RemovalChoice, selectRemoval } from './internal/select-removal.ts';
 import { restoreCommand } from './loss.ts';
 import { assignVolumes, type LocatedTrashEntry, type Removal, replacementTime } from './removals.ts';
 
@@ -69,23 +71,30 @@ interface RestoreRun {
   options: RestoreOptions;
   trash: ClusterTrash;
   removal: Removal;
+  /** The app that gets the data. */
+  target: string;
 }
 
 /** How long the trash keeps data that an error's hint tells the user to restore later. */
 const keptForHintMs = 24 * 3_600_000;
 
 /** Restores the removal with that id, or else the app's default one. */
-export function restoreRemoval(
+export async function restoreRemoval(
   context: OperationContext,
   destination: ClusterDestination,
-  { app, id }: { app: string; id: string | undefined },
+  choice: RemovalChoice,
   options: RestoreOptions,
 ): Promise<RestoredRemoval> {
+  const { app, id, target } = choice;
+  if (target !== app && id === undefined && (await readCurrent(destination, app)))
+    throw new DevclusterError('notFound', 'NOT_IN_TRASH', `${app} is still deployed, so its data isn't in the trash`, {
+      hint: adaptCommands`Run \`devcluster remove ${app}\` first, or choose earlier data with --id.`,
+    });
   const choose = (trash: ClusterTrash) => {
     warnOfNodes(context, destination.cluster, trash);
-    return selectRemoval(trash, app, id);
+    return selectRemoval(trash, choice);
   };
-  return restoreApp(context, destination, { app, choose }, options);
+  return restoreApp(context, destination, { app, target, choose }, options);
 }
 
 /**
@@ -95,10 +104,10 @@ export function restoreRemoval(
 export function restoreApp(
   context: OperationContext,
   destination: ClusterDestination,
-  { app, choose }: { app: string; choose: (trash: ClusterTrash) => Removal },
+  { app, target = app, choose }: { app: string; target?: string; choose: (trash: ClusterTrash) => Removal },
   options: RestoreOptions,
 ): Promise<RestoredRemoval> {
-  const lock = { id: app, command: verbatim('devcluster trash restore'), timeoutSeconds: options.timeoutSeconds };
+  const lock = { id: target, command: verbatim('devcluster trash restore'), timeoutSeconds: options.timeoutSeconds };
   return withAppLock(context, destination, lock, async () => {
     const { signal, interruptMessages } = context;
     const trash = await readTrash(destination, app, signal);
@@ -106,10 +115,10 @@ export function restoreApp(
       throw new DevclusterError('conflict', 'STILL_REMOVING', `The data of ${app} hasn't reached the trash yet`, {
         hint: 'Run the command again when its tasks have ended.',
       });
-    const restore: RestoreRun = { context, destination, options, trash, removal: choose(trash) };
+    const restore: RestoreRun = { context, destination, options, trash, target, removal: choose(trash) };
     const mark = await prepareRestore(restore);
     const readyNodes = trash.nodes.filter(({ state }) => state === 'ready');
-    const unfinishedMessage = `No data is lost, but ${app} may be stopped or lack it until ${restoreCommand(app, restore.removal.id)} has finished.`;
+    const unfinishedMessage = `No data is lost, but ${target} may be stopped or lack it until ${restoreCommand(app, restore.removal.id, target)} has finished.`;
     interruptMessages?.add(unfinishedMessage);
     try {
       // Eviction from the trash is suspended while data is moved.
@@ -129,7 +138,7 @@ export function restoreApp(
 
 /** Checks the preconditions before the app is changed, and returns the mark to put on the trash entries. */
 async function prepareRestore(restore: RestoreRun): Promise<RestoreMark> {
-  const { context, destination, trash, removal } = restore;
+  const { context, destination, trash, removal, target } = restore;
   const { app, entries, missing: missingCount } = removal;
   const unreachable = unreachableNodes(trash);
   // If some volumes weren't found in the trash, any unreachable node may have them.
@@ -139,13 +148,14 @@ async function prepareRestore(restore: RestoreRun): Promise<RestoreMark> {
     throw createNodesDownError(`The data of ${app}`, neededDownNodes, formatNodesDownHint());
   if (missingCount > 0 && !removal.isUnfinished)
     context.progress.warn(`${missingCount} of the volumes of ${app} aren't in the trash; only the others are restored`);
-  const current = await readCurrent(destination, removal.app);
-  const holders = current ? findHolders(app, trash.nodes, current) : [];
-  const declaredNames = declaredVolumes(current?.definition ?? storedDefinition(removal)).map(({ name }) => name);
+  const current = await readCurrent(destination, target);
+  const holders = current ? findHolders(target, trash.nodes, current) : [];
+  const definition = current?.definition ?? storedDefinition(removal, target);
+  const declaredNames = declaredVolumes(definition).flatMap(({ name, isOnRootDisk }) => (isOnRootDisk ? name : []));
   const undeclaredVolume = entries
     .map(({ volume }) => parseVolume(volume)?.name ?? '')
     .find((name) => !declaredNames.includes(name));
-  if (undeclaredVolume !== undefined) {
+  if (undeclaredVolume !== undefined && !findNewVolumeName(removal, definition)) {
     // The hint recommends removing the app, which could evict this older data from the trash, so it is protected.
     const keptUntil = Date.now() + keptForHintMs;
     for (const { node, ...entry } of entries)
@@ -153,46 +163,45 @@ async function prepareRestore(restore: RestoreRun): Promise<RestoreMark> {
     throw new DevclusterError(
       'conflict',
       'VOLUMES_DIFFER',
-      `${app} has no persistent volume '${undeclaredVolume}' any more`,
+      `${target} has no persistent volume '${undeclaredVolume}'${target === app ? ' any more' : ''}`,
       {
-        hint: adaptCommands`\`devcluster remove ${app}\` moves its present data to the trash; then ${restoreCommand(app, removal.id)} restores its earlier definition too. The trash keeps that for at least a day.`,
+        hint: adaptCommands`\`devcluster remove ${target}\` moves its present data to the trash; then ${restoreCommand(app, removal.id, target)} restores the earlier definition too. The trash keeps that for at least a day.`,
       },
     );
   }
   const earlierMark = entries.find((entry) => entry.restore)?.restore;
   // Marathon chooses which stopped instances it starts, so all of them have to run.
   const counts = [instancesIn(removal), earlierMark?.instances, current?.instances, holders.length];
-  const startedAt = replacementTime(removal, trash.removals, Date.now());
+  const startedAt = replacementTime(removal, trash.removals, Date.now(), target);
   return { startedAt, instances: Math.max(...counts.map((count) => count ?? 0)) };
 }
 
 async function moveData(restore: RestoreRun, mark: RestoreMark): Promise<void> {
-  const { context, destination, options, trash, removal } = restore;
+  const { context, destination, options, trash, removal, target } = restore;
   const { signal, progress } = context;
   const entries = removal.entries.map((entry) => ({ ...entry, restore: { ...entry.restore, ...mark } }));
   for (const { node, ...entry } of entries) await putEntry(findNode(trash.nodes, node), entry, signal);
-  const { current, holders } = await runStep(progress, `find volumes for ${removal.app}`, () => awaitVolumes(restore));
-  const volumesByEntryId = assignVolumes(entries, holders);
-  if (!volumesByEntryId)
-    throw new DevclusterError('conflict', 'VOLUMES_DIFFER', `${removal.app} was changed meanwhile`);
+  const { current, holders } = await runStep(progress, `find volumes for ${target}`, () => awaitVolumes(restore));
+  const volumesByEntryId = assignVolumes(entries, holders, findNewVolumeName(removal, current.definition));
+  if (!volumesByEntryId) throw new DevclusterError('conflict', 'VOLUMES_DIFFER', `${target} was changed meanwhile`);
   // `into` is set once an entry's data is in a volume, so an interrupted restore may have moved everything already.
   if (entries.every(({ restore: { into } }) => into !== undefined)) return;
   const stop = {
-    title: `stop ${removal.app}`,
+    title: `stop ${target}`,
     apps: [],
     change: asInterim(planScaling(current, 0)),
-    appsWithGracePeriods: [removal.app],
+    appsWithGracePeriods: [target],
   };
   // The present data goes to the trash, from where the user may want it back whole. New volumes have no such data.
-  const earlierVolumes = listVolumesOf(removal.app, trash.nodes);
+  const earlierVolumes = listVolumesOf(target, trash.nodes);
   const isNew = ({ node, volumes }: VolumeHolder) =>
     findNode(trash.nodes, node).state === 'ready' && volumes.every(({ id }) => !earlierVolumes.includes(id));
-  const app = { id: removal.app, definition: current.definition, holders: holders.filter((each) => !isNew(each)) };
+  const app = { id: target, definition: current.definition, holders: holders.filter((each) => !isNew(each)) };
   await withGracePeriods({ context, destination }, [app], () =>
     runDeployment(context, destination, stop, { ...options, throwsIfReplaced: true }),
   );
   const replaced = { removedAt: mark.startedAt, volumes: volumesByEntryId.size, definition: current.definition };
-  await runStep(progress, `restore the data of ${removal.app}`, async () => {
+  await runStep(progress, `restore the data of ${target}`, async () => {
     for (const [id, { node, volume }] of volumesByEntryId) {
       const copies = entries.filter((entry) => entry.id === id);
       await moveEntryTo(restore, copies, node);
@@ -203,10 +212,10 @@ async function moveData(restore: RestoreRun, mark: RestoreMark): Promise<void> {
   const movedEntries = entries.filter(({ id, node }) => volumesByEntryId.get(id)?.node !== node);
   if (movedEntries.length === 0) return;
   const targets = [...new Set(movedEntries.map(({ id }) => volumesByEntryId.get(id)?.node))].join(', ');
-  const addressHint = isIdInGroup(removal.app, catalogGroup)
+  const addressHint = isIdInGroup(target, catalogGroup)
     ? adaptCommands('`devcluster env` prints its URL')
     : adaptCommands('`devcluster apps` shows it');
-  progress.warn(`the data of ${removal.app} has moved to ${targets}, so its address changes; ${addressHint}`);
+  progress.warn(`the data of ${target} has moved to ${targets}, so its address changes; ${addressHint}`);
 }
 
 /** Marks what the app wrote to new volumes, so that it isn't offered as its data. A failure doesn't stop the restore. */
@@ -243,27 +252,27 @@ async function moveEntryTo(
   for (const { node, id } of others) await removeEntry(findNode(trash.nodes, node), id, signal);
 }
 
-async function pullImages({ context, destination, removal }: RestoreRun, deadline: number): Promise<void> {
+async function pullImages({ context, destination, removal, target }: RestoreRun, deadline: number): Promise<void> {
   if (destination.cluster.plan.runtime !== 'docker') return;
   const { pullMissingImages } = await import('../pulls/pull.ts');
-  const definition = (await readCurrent(destination, removal.app))?.definition ?? storedDefinition(removal);
+  const definition = (await readCurrent(destination, target))?.definition ?? storedDefinition(removal, target);
   await pullMissingImages(context, destination, { apps: [definition], deadline });
 }
 
 /** Marathon only creates volumes for instances that it launches, so a new app runs for a moment without its data. */
 async function awaitVolumes(restore: RestoreRun): Promise<{ current: CurrentApp; holders: VolumeHolder[] }> {
-  const { context, destination, options, trash, removal } = restore;
+  const { context, destination, options, trash, removal, target } = restore;
   const { signal } = context;
   const { cluster } = destination;
   const timeoutMs = options.timeoutSeconds * 1000;
   const deadline = performance.now() + timeoutMs;
   const desiredInstances = instancesIn(removal);
   await pullImages(restore, deadline);
-  const existingApp = await readCurrent(destination, removal.app);
-  if (!existingApp || findHolders(removal.app, trash.nodes, existingApp).length < desiredInstances) {
+  const existingApp = await readCurrent(destination, target);
+  if (!existingApp || findHolders(target, trash.nodes, existingApp).length < desiredInstances) {
     const change = existingApp
       ? asInterim(planScaling(existingApp, Math.max(desiredInstances, existingApp.instances)))
-      : await planCreation(context, removal);
+      : await planCreation(context, removal, target);
     const submitted = submitWhenUnlocked(destination, change, options.force, {
       signal,
       deadline,
@@ -271,10 +280,10 @@ async function awaitVolumes(restore: RestoreRun): Promise<{ current: CurrentApp;
     await withDeadline(submitted, deadline + graceMs, () => createUnconfirmedChangeError(timeoutMs));
   }
   const checkVolumes = async () => {
-    const current = await readCurrent(destination, removal.app);
-    const holders = current ? findHolders(removal.app, await readTrashes(cluster, signal), current) : [];
+    const current = await readCurrent(destination, target);
+    const holders = current ? findHolders(target, await readTrashes(cluster, signal), current) : [];
     if (current && holders.length >= desiredInstances) return { current, holders };
-    const message = `${removal.app} has volumes for ${holders.length} of ${desiredInstances} instances`;
+    const message = `${target} has volumes for ${holders.length} of ${desiredInstances} instances`;
     throw new DevclusterError('deployment', 'DEPLOYMENT_TIMEOUT', message, {
       hint: adaptCommands('`devcluster apps` says why.'),
     });
@@ -287,17 +296,17 @@ async function awaitVolumes(restore: RestoreRun): Promise<{ current: CurrentApp;
  * removed if the deployment fails.
  */
 async function startAgain(restore: RestoreRun, { instances }: RestoreMark): Promise<RestoredRemoval> {
-  const { context, destination, options, removal } = restore;
-  const { app, id } = removal;
+  const { context, destination, options, removal, target: app } = restore;
+  const { id } = removal;
   const ids = new Set(removal.entries.map((entry) => entry.id));
   const removeMarks = async () => {
     for (const node of await readTrashes(destination.cluster, context.signal))
       for (const entry of node.entries) if (ids.has(entry.id)) await removeMark(node, entry.id, context.signal);
   };
   const change: MarathonChange = async (submit) => {
-    const current = await readCurrent(destination, removal.app);
+    const current = await readCurrent(destination, app);
     if (!current) throw new DevclusterError('conflict', 'VOLUMES_DIFFER', `${app} was removed meanwhile`);
-    const labels = await findRestoredLabels(restore);
+    const labels = !isPod(current.definition) && (await findRestoredLabels(restore));
     return submit(
       labels ? { kind: 'patchApp', id: app, fields: { instances, labels } } : planScaling(current, instances),
     );
@@ -305,7 +314,7 @@ async function startAgain(restore: RestoreRun, { instances }: RestoreMark): Prom
   const start = { title: `start ${app}`, apps: [app], change };
   await runDeployment(context, destination, start, { ...options, throwsIfReplaced: true }).catch(async (error) => {
     if (!(error instanceof DevclusterError) || error.kind !== 'deployment')
-      throw withOutcome(error, `Its data is restored; ${restoreCommand(app, id)} starts it.`);
+      throw withOutcome(error, `Its data is restored; ${restoreCommand(removal.app, id, app)} starts it.`);
     await removeMarks();
     throw withOutcome(error, 'Its data is restored.');
   });
@@ -314,12 +323,12 @@ async function startAgain(restore: RestoreRun, { instances }: RestoreMark): Prom
 }
 
 /** A catalog entry has a label that describes its data, so it takes over that of the restored data. */
-async function findRestoredLabels({ context, destination, removal }: RestoreRun) {
+async function findRestoredLabels({ context, destination, removal, target }: RestoreRun) {
   const [definition] = removal.entries.flatMap((entry) => (entry.definition as AppInfo | undefined) ?? []);
   const saved = definition?.labels && readDataLabel(definition);
   if (!saved) return undefined;
   const environment = { runtime: destination.cluster.plan.runtime, env: context.env };
-  const { labels, warnings } = await adoptRestoredData(await destination.marathon.app(removal.app), saved, environment);
+  const { labels, warnings } = await adoptRestoredData(await destination.marathon.app(target), saved, environment);
   for (const warning of warnings) context.progress.warn(warning);
   return labels;
 }

@@ -106,10 +106,13 @@ export const dataTopics = {
         description:
           "Brings back the data of an app's newest removal, and deploys the app if it is gone. The app is " +
           'stopped meanwhile, and its present data moves to the trash.',
-        examples: { 'Restore the data of a removed database': 'devcluster trash restore /catalog/postgres' },
+        examples: {
+          'Restore the data of a removed database': 'devcluster trash restore /catalog/postgres',
+          'Give a renamed app its data': 'devcluster trash restore /shop/files --as /shop/media',
+        },
         notes: ['If the command is interrupted, run it again.'],
         arguments: { '<app>': 'an app or a pod' },
-        options: ['--id', '--timeout', '--force'],
+        options: ['--id', '--as', '--timeout', '--force'],
       },
       empty: {
         summary: 'delete the data in the trash',

@@ -13,6 +13,7 @@ import { listMembers, listRemovedByGroup } from '../../definitions/group-removal
 import { keepGroupMembers } from '../../definitions/keep-members.ts';
 import { mapDocumentApps } from '../../definitions/patches.ts';
 import { toAppDefinition } from '../../definitions/responses.ts';
+import { declaredVolumes } from '../../definitions/volumes.ts';
 import { withMaskedOutput } from '../../loading/masked-output.ts';
 import { type LabelOwner, openMarks } from '../../planner/marks.ts';
 import { forceNewTasks } from '../../planner/plan.ts';
@@ -114,10 +115,14 @@ async function completeChange({
 
 /** Says what becomes of the data of apps that the batch's group no longer has. */
 export async function announceRemovals(
-  { context, destination }: BatchRun,
+  { context, destination, batch, request: { changes = [] } }: BatchRun,
   removedIds: string[],
 ): Promise<VolumeLoss[]> {
-  const losses = await announceLosses(context, destination, removedIds);
+  const isNew = (id: string) => changes.some((each) => each.id === id && each.action.kind === 'create');
+  const createdIds = allApps(batch).flatMap(({ id, definition }) =>
+    isNew(id) && declaredVolumes(definition).length > 0 ? id : [],
+  );
+  const losses = await announceLosses(context, destination, removedIds, createdIds);
   if (losses.length > 0 && destination.cluster) context.progress.note(`Using the cluster '${destination.name}'.`);
   return losses;
 }

@@ -1,5 +1,6 @@
 // Finds out about the app into which a removal is restored: as Marathon has it, or as the trash has stored it.
 
+import { parseVolume } from '#protocols/marathon/persistence-id';
 import { countDesiredInstances, type Workload } from '#protocols/marathon/workload';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
@@ -8,7 +9,7 @@ import type { OperationContext } from '../../context.ts';
 import { isPod, withInstances } from '../../definitions/definition.ts';
 import { toAppDefinition } from '../../definitions/responses.ts';
 import type { WorkloadDefinition } from '../../definitions/shape.ts';
-import { volumesOf } from '../../definitions/volumes.ts';
+import { declaredVolumes, volumesOf } from '../../definitions/volumes.ts';
 import type { ChangeRequest } from '../../rollout/change.ts';
 import type { ClusterDestination } from '../../targets/destination.ts';
 import { findSourceFolder } from '../../versions/folder.ts';
@@ -58,8 +59,12 @@ export function findHolders(app: string, nodes: ClusterTrash['nodes'], current: 
 }
 
 /** Returns the change that recreates the app from its stored definition, with source labels for the current files. */
-export async function planCreation(context: OperationContext, removal: Removal): Promise<ChangeRequest> {
-  const stored = withInstances(storedDefinition(removal), instancesIn(removal));
+export async function planCreation(
+  context: OperationContext,
+  removal: Removal,
+  target: string,
+): Promise<ChangeRequest> {
+  const stored = withInstances(storedDefinition(removal, target), instancesIn(removal));
   const version = stored as unknown as StoredVersion;
   const plan = planRestore(undefined, version, await findSourceFolder(version), new Date());
   const { definition = stored, mismatch } = plan.kind === 'relabelled' ? plan : {};
@@ -71,14 +76,29 @@ export async function planCreation(context: OperationContext, removal: Removal):
 }
 
 /** Returns the newest definition in the trash entries, since stopped instances may have had older ones. */
-export function storedDefinition({ app, id, entries }: Removal): WorkloadDefinition {
+export function storedDefinition({ app, id, entries }: Removal, target: string): WorkloadDefinition {
   const [newest] = entries
     .flatMap(({ definition }) => (definition as { version?: string } | undefined) ?? [])
     .sort((a, b) => (b.version ?? '').localeCompare(a.version ?? ''));
-  if (newest) return toAppDefinition(newest);
+  if (newest) return renameApp(toAppDefinition(newest), target);
   throw new DevclusterError('missing', 'NO_DEFINITION', `The trash has the data of ${app}, but not its definition`, {
-    hint: `Deploy it, then run ${restoreCommand(app, id)}.`,
+    hint: `Deploy ${target}, then run ${restoreCommand(app, id, target)}.`,
   });
+}
+
+/** Marathon only accepts the role of an app's own top-level group, so such a role follows the id. */
+function renameApp(definition: WorkloadDefinition, id: string): WorkloadDefinition {
+  const [oldGroup, newGroup] = [definition.id, id].map((each) => /^\/([^/]+)\//.exec(each)?.[1]);
+  if (!newGroup || newGroup === oldGroup || definition.role !== oldGroup) return { ...definition, id };
+  const { acceptedResourceRoles: _, ...fields } = definition;
+  return { ...fields, id, role: newGroup };
+}
+
+/** If the data goes to another app, and both apps have one volume, that volume's name needn't be the same. */
+export function findNewVolumeName({ app, entries }: Removal, definition: WorkloadDefinition): string | undefined {
+  const oldNames = new Set(entries.map(({ volume }) => parseVolume(volume)?.name));
+  const declared = declaredVolumes(definition).filter(({ isOnRootDisk }) => isOnRootDisk);
+  return definition.id !== app && oldNames.size === 1 && declared.length === 1 ? declared[0]?.name : undefined;
 }
 
 export function instancesIn({ entries }: Removal): number {
