@@ -37,6 +37,7 @@ const features = [
   'down',
   'snapshots',
   'trash',
+  'recovery',
   'intercept',
   'incidents',
   'activity',
@@ -183,7 +184,7 @@ module.exports = {
       name: 'code-on-data-does-not-ask-for-the-engine',
       severity: 'error',
       from: {
-        path: '^src/(features/(down|snapshots|trash|volumes)/|cluster/data/|cli/(cluster|commands)/down)',
+        path: '^src/(features/(down|snapshots|trash|recovery|volumes)/|cluster/data/|cli/(cluster|commands)/down)',
         pathNot: '^src/cluster/data/(agents/|agent-requests\\.ts$)',
       },
       to: { path: '^src/(topology/services|cluster/data/agents/(embedded|upstream))\\.ts$' },

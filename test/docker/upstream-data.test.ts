@@ -145,6 +145,15 @@ describe.skipIf(none)(title, () => {
     await expectRows(app);
   });
 
+  it('follows its app to a new id with `--as`', async () => {
+    await deploy('renamed', [createDatabase('renamed')]);
+    await workspace.spawn('exec', '/renamed/db', '--', 'sh', '-c', writeRows);
+    const { stderr } = await deploy('renamed', [{ ...createDatabase('renamed'), id: 'store' }]);
+    expect(stderr).toContain('trash restore /renamed/db --as /renamed/store');
+    await run('trash restore /renamed/db --as /renamed/store');
+    await expectRows('/renamed/store');
+  });
+
   it('says that the rollback is unfinished after Ctrl-C during its stop', async () => {
     // The database doesn't end until the test has interrupted the rollback.
     const cmd = `trap 'until [ -e /may-end ]; do sleep 0.1; done; exit' TERM; sleep 3600 & wait`;

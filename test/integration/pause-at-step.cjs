@@ -1,4 +1,4 @@
-// A preload for `node --require`. It prints each step of a snapshot command that changes something, and blocks at the
+// A preload for `node --require`. It prints each step of a save or a restore that changes something, and blocks at the
 // step that PAUSE_STEP names until the file RESUME_FILE exists. Meanwhile a test can cause a fault.
 const childProcess = require('node:child_process');
 const fs = require('node:fs');
@@ -44,6 +44,9 @@ function classifyRequest({ method, path }) {
   if (method === 'GET') return undefined;
   if (path.startsWith('/devcluster/volumes/swap')) return 'swap';
   if (path.startsWith('/devcluster/volumes/staged')) return method === 'PUT' ? 'upload' : 'discard';
+  const trashRoute = /^\/devcluster\/trash\/[0-9a-f]+(?:\/(\w+))?$/.exec(path);
+  if (trashRoute)
+    return { data: 'copy', swap: 'swap', mark: 'unmark' }[trashRoute[1]] ?? (method === 'PUT' ? 'entry' : 'delete');
   if (/^\/v2\/(apps|pods)\//.test(path)) return path.includes('devclusterPurpose') ? 'stop' : 'start';
   return undefined;
 }

@@ -10,8 +10,7 @@ import { createClusterContext } from '../../src/cluster/context.ts';
 import { readTrashes } from '../../src/cluster/data/trash.ts';
 import type { PlannedRecord } from '../../src/cluster/state/record.ts';
 import { createClusterDestination } from '../../src/features/targets/destination.ts';
-import { defaultRemoval } from '../../src/features/trash/removals.ts';
-import { restoreApp } from '../../src/features/trash/restore.ts';
+import { restoreRemoval } from '../../src/features/trash/restore.ts';
 import { deadlineSeconds } from '../support/deadline.ts';
 import { skipped } from '../support/skipped.ts';
 import { noTerminal, openTerminal } from '../support/terminal.ts';
@@ -91,7 +90,7 @@ describe('other data', { tags: ['release'] }, () => {
     return words.map((pair) => pair.join()).sort();
   }
 
-  /** Restores the pod, and stops as if killed when its nth change of anything has been answered. */
+  /** Restores the pod, and is interrupted when its nth change of anything has been answered. */
   async function restoreUntil(changes: number): Promise<boolean> {
     const kill = new AbortController();
     let left = changes;
@@ -102,9 +101,12 @@ describe('other data', { tags: ['release'] }, () => {
     subscribe('http.client.response.finish', count);
     const app = '/pods/pair';
     try {
-      const choose = ({ removals }: { removals: Parameters<typeof defaultRemoval>[0] }) =>
-        defaultRemoval(removals, app)!;
-      await restoreApp(context, destination, { app, choose }, { timeoutSeconds: Number(deadlineSeconds), force: true });
+      await restoreRemoval(
+        context,
+        destination,
+        { app, id: undefined, target: app },
+        { timeoutSeconds: Number(deadlineSeconds) },
+      );
       return true;
     } catch (error) {
       if (kill.signal.aborted) return false;
@@ -120,14 +122,10 @@ describe('other data', { tags: ['release'] }, () => {
     await workspace.run('remove', '/pods/pair', '--json').json();
     await deployPod('node-2');
     expect((await workspace.run('trash', 'empty', '')).code).toBe(2);
-    // A restore first pauses eviction on each node, and then marks each volume's entry, which protects the removal.
-    const volumeCount = words.flatMap((pair) => pair.split(',')).length;
-    const changesUntilHalfMarked = config.nodes.length + volumeCount / 2;
+    const [volumeCount, presentWords] = [words.flatMap((pair) => pair.split(',')).length, await wordsOn(1)];
     let changes = 1;
-    for (; changes <= changesUntilHalfMarked; changes++) await restoreUntil(changes);
-    expect((await workspace.run('trash', 'empty', '/pods')).stderr).toContain('The data of /pods/pair is kept');
-    while (!(await restoreUntil(changes))) changes++;
-    // Each entry is at least marked and unmarked, so fewer changes would mean that the interrupts have missed steps.
+    for (; !(await restoreUntil(changes)); changes++) expect([presentWords, words]).toContainEqual(await wordsOn(1));
+    // Each entry is at least protected and moved, so fewer changes would mean that the interrupts have missed steps.
     expect(changes).toBeGreaterThan(2 * volumeCount);
     expect(await wordsOn(1)).toEqual(words);
     expect(await workspace.run('trash', 'list', '/pods', '--json').json()).toMatchObject({

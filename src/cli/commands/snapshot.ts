@@ -6,17 +6,17 @@ import { formatByteSize } from '#support/text/byte-size';
 import { warnOfDaemonMismatch } from '../../cluster/daemon/mismatch.ts';
 import { withClusterLock } from '../../cluster/state/lock.ts';
 import { assertOwnStateFolder } from '../../cluster/state/record.ts';
+import { createSession, type Session } from '../../features/recovery/session.ts';
+import { listUndoLines } from '../../features/recovery/undo.ts';
 import { listSnapshots } from '../../features/snapshots/list.ts';
 import { restoreSnapshotAndWait } from '../../features/snapshots/restore.ts';
 import { resolveOutputFile, saveSnapshot } from '../../features/snapshots/save.ts';
-import { createSession, type Session } from '../../features/snapshots/session.ts';
 import {
   formatLocalTime,
   looksLikeFile,
   openSnapshotStore,
   type SnapshotStore,
 } from '../../features/snapshots/store.ts';
-import { listUndoLines } from '../../features/snapshots/undo.ts';
 import { createClusterDestination } from '../../features/targets/destination.ts';
 import { withScope } from '../cluster/configuration.ts';
 import { openCluster, resolveProjectName } from '../cluster/open-cluster.ts';

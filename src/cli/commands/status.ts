@@ -2,7 +2,7 @@ import { DevclusterError, exitCodes } from '#support/errors';
 import { isPlanned } from '../../cluster/state/record.ts';
 import { fetchClusterStatus, type StatusDocument } from '../../cluster/status.ts';
 import { createDiagnoser } from '../../features/app-state/read.ts';
-import { warnOfInterruptedSnapshot } from '../../features/snapshots/interrupted.ts';
+import { warnOfInterruptedCommand } from '../../features/recovery/interrupted.ts';
 import { resolveClusterName, toClusterContext } from '../cluster/open-cluster.ts';
 import { describeRunningStart } from '../cluster/running-start.ts';
 import type { Context } from '../commands.ts';
@@ -41,7 +41,7 @@ export async function run(context: Context<'status'>): Promise<number> {
   if (unrecorded && output.json) context.progress.warn(unrecorded);
   if (status.warning) context.progress.warn(status.warning);
   if (isPlanned(record)) {
-    await warnOfInterruptedSnapshot(context, record);
+    await warnOfInterruptedCommand(context, record);
     await noteLiveApps(context, record.plan);
   }
   const runningStart = status.state !== 'running' && (await describeRunningStart(context));

@@ -1,9 +1,10 @@
 import { normalizeId } from '#protocols/marathon/definition/path-id';
 import { adaptCommands } from '#support/command-lines';
-import { DevclusterError } from '#support/errors';
+import { DevclusterError, valueOr } from '#support/errors';
 import { formatByteSize } from '#support/text/byte-size';
+import { type JournalRemoval, openJournal } from '../../cluster/state/snapshot-journal.ts';
 import { warnOfDueJobs } from '../../features/jobs/prepare-record.ts';
-import { finishSnapshotOfApp } from '../../features/snapshots/interrupted.ts';
+import { restoreCommand } from '../../features/recovery/restore-command.ts';
 import { type ClusterDestination, createClusterDestination, withTimeout } from '../../features/targets/destination.ts';
 import {
   type ClusterTrash,
@@ -13,9 +14,10 @@ import {
   unreachableNodes,
   warnOfNodes,
 } from '../../features/trash/content.ts';
-import { restoreCommand, workDirReason } from '../../features/trash/loss.ts';
+import { workDirReason } from '../../features/trash/loss.ts';
 import { hasData, isPlaceholder, type Removal } from '../../features/trash/removals.ts';
 import { restoreRemoval } from '../../features/trash/restore.ts';
+import { statePaths } from '../../runtime/paths.ts';
 import { hasMovedUpstreamAgent, hasSidecar, runsUpstream } from '../../topology/services.ts';
 import { openCluster } from '../cluster/open-cluster.ts';
 import { announceCluster } from '../cluster/wrong-cluster.ts';
@@ -49,8 +51,11 @@ export async function run(context: Context<'trash'>): Promise<void> {
   const { marathon, cluster } = destination;
   const trash = await readTrash({ cluster, marathon }, group, context.signal);
   warnOfNodes(context, cluster, trash);
+  // Until its swaps begin, only the journal knows of a restore.
+  const restoring = valueOr(openJournal(statePaths(context.env), destination.name).read, undefined)?.removal;
+  for (const removal of trash.removals) removal.isUnfinished ||= removal.id === restoring?.id;
   if (!trash.isSettled) context.progress.warn("some data of removed apps hasn't reached the trash yet");
-  return action === 'list' ? list(context, destination, trash, group) : empty(context, trash, group);
+  return action === 'list' ? list(context, destination, trash, group) : empty(context, trash, group, restoring);
 }
 
 function stateOf({ isUnfinished, missing }: Removal): 'restoring' | 'incomplete' | 'complete' {
@@ -91,14 +96,19 @@ function list({ output }: Context<'trash'>, { cluster }: ClusterDestination, tra
   output.result({ removals, unreachable: unreachableNodes(trash) }, rows.length > 0 ? lines.join('\n') : emptyText);
 }
 
-async function empty(context: Context<'trash'>, trash: ClusterTrash, group: string): Promise<void> {
+async function empty(
+  context: Context<'trash'>,
+  trash: ClusterTrash,
+  group: string,
+  restoring: JournalRemoval | undefined,
+): Promise<void> {
   const { id } = context.options;
   const all = removalsIn(trash, group);
   const selected = all.filter((each) => (id === undefined ? !each.isUnfinished : each.id === id));
   await deleteRemovals(trash, selected, context.signal);
   for (const kept of id === undefined ? all.filter(({ isUnfinished }) => isUnfinished) : [])
     context.progress.warn(
-      adaptCommands`The data of ${kept.app} is kept, since its restore is unfinished. ${restoreCommand(kept.app, kept.id)} finishes it; \`devcluster trash empty --id ${kept.id}\` deletes it.`,
+      adaptCommands`The data of ${kept.app} is kept, since its restore is unfinished. ${restoreCommand(kept.app, kept.id, kept.id === restoring?.id ? restoring.target : kept.app)} finishes it; \`devcluster trash empty --id ${kept.id}\` deletes it.`,
     );
   const deleted = selected.filter(hasData).map(toDocument);
   const apps = [...new Set(deleted.map(({ app }) => app))].join(', ');
@@ -118,13 +128,17 @@ async function restore(context: Context<'trash'>, destination: ClusterDestinatio
       hint: adaptCommands('`devcluster up` upgrades the nodes, which then keep the data of apps that you remove.'),
     });
   const target = normalizeId(context.options.as ?? app);
-  await finishSnapshotOfApp(context, destination.cluster, target);
   const options = await readDeployOptions(context, destination);
-  const restored = await restoreRemoval(context, destination, { app, id: context.options.id, target }, options);
+  const { id, volumes, instances } = await restoreRemoval(
+    context,
+    destination,
+    { app, id: context.options.id, target },
+    options,
+  );
   await warnOfDueJobs(context, destination);
-  const instances = restored.instances > 1 ? `, in ${restored.instances} instances` : '';
+  const count = instances > 1 ? `, in ${instances} instances` : '';
   context.output.result(
-    restored,
-    `restored: ${target} runs with ${target === app ? 'its data' : `the data of ${app}`}${instances}`,
+    { app: target, id, volumes, instances },
+    `restored: ${target} runs with ${target === app ? 'its data' : `the data of ${app}`}${count}`,
   );
 }

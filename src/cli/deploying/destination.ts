@@ -3,8 +3,8 @@ import { messageOf } from '#support/errors';
 import type { OpenCluster, OpenOptions } from '../../cluster/context.ts';
 import { warnOfDaemonMismatch } from '../../cluster/daemon/mismatch.ts';
 import { folderOf } from '../../features/definitions/local-settings.ts';
+import { finishCommandThatStopped, warnOfInterruptedCommand } from '../../features/recovery/interrupted.ts';
 import type { SecretSources } from '../../features/secrets/configured.ts';
-import { finishSnapshotOfApp, warnOfInterruptedSnapshot } from '../../features/snapshots/interrupted.ts';
 import {
   type ClusterDestination,
   createClusterDestination,
@@ -63,8 +63,8 @@ export async function openClusterDestination(
 ): Promise<ClusterDestination> {
   const cluster = await openCluster(context, options);
   await warnOfDaemonMismatch(cluster.context, cluster.record);
-  if (changedApp !== undefined) await finishSnapshotOfApp(context, cluster, changedApp);
-  await warnOfInterruptedSnapshot(context, cluster.record);
+  if (changedApp !== undefined) await finishCommandThatStopped(context, cluster, changedApp);
+  await warnOfInterruptedCommand(context, cluster.record);
   const readLocalSettings = async () =>
     (await import('./configured-settings.ts')).readLocalSettings(context, cluster.record);
   return {

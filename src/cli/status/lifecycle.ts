@@ -2,7 +2,7 @@ import type { ClusterContext } from '../../cluster/context.ts';
 import type { LifecycleOptions, LifecycleResult } from '../../cluster/lifecycle.ts';
 import { inspectCluster } from '../../cluster/status.ts';
 import { createDiagnoser } from '../../features/app-state/read.ts';
-import { finishInterruptedSnapshot } from '../../features/snapshots/interrupted.ts';
+import { finishInterruptedCommand } from '../../features/recovery/interrupted.ts';
 import { resolveClusterName, toClusterContext } from '../cluster/open-cluster.ts';
 import type { Context } from '../commands.ts';
 import type { CommandContext } from '../table/spec.ts';
@@ -22,7 +22,7 @@ export async function runLifecycle(
   const result = await operation(toClusterContext(context), name, { part, timeoutSeconds, wait });
   let { seconds } = result;
   if (waitsForApps) {
-    if (part === undefined) await finishInterruptedSnapshot(context, result);
+    if (part === undefined) await finishInterruptedCommand(context, result);
     const { waitForApps } = await import('../../features/rollout/wait-for-apps.ts');
     seconds += await waitForApps(context, result, timeoutSeconds);
   }

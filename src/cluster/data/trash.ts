@@ -10,9 +10,11 @@ import {
 } from '#protocols/devcluster/trash';
 import { deleteEntry, measureEntry, readEntries } from '#protocols/mesos/trash-folder';
 import { retry } from '#support/async/retry';
+import { createTimeoutSignal } from '#support/async/timeout-signal';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError, messageOf } from '#support/errors';
 import { httpCall, httpJson, httpStream } from '#support/http/client';
+import { publishIgnoredError } from '#support/ignored-errors';
 import { describeUnreachable } from '../../clients/http.ts';
 import type { NodePlan } from '../../topology/types.ts';
 import { type AgentAccess, type AgentRoute, failOnStall, fetchFromAgent, workTimeoutMs } from './agent-requests.ts';
@@ -55,7 +57,7 @@ export async function trashBytes(cluster: AgentAccess, signal: AbortSignal): Pro
 }
 
 /** Suspends or resumes the agent's eviction of old entries from its trash. */
-export function setPaused(trash: NodeTrash, isPaused: boolean, signal: AbortSignal): Promise<void> {
+function setPaused(trash: NodeTrash, isPaused: boolean, signal: AbortSignal): Promise<void> {
   return sendTrashRequest(trash, { method: isPaused ? 'PUT' : 'DELETE', path: '/pause' }, signal);
 }
 
@@ -117,9 +119,11 @@ async function openEntryData(from: NodeTrash, id: string, signal: AbortSignal): 
 
 /** Copies an entry with its data, through this process: the nodes needn't reach each other. */
 export async function copyEntry(from: NodeTrash, to: NodeTrash, entry: TrashEntry, signal: AbortSignal): Promise<void> {
-  await putEntry(to, entry, signal);
+  // Eviction would take the entry for a leftover until its data arrives.
+  await setPaused(to, true, signal);
   let stream: Readable | undefined;
   try {
+    await putEntry(to, entry, signal);
     stream = await openEntryData(from, entry.id, signal);
     const reply = await httpCall(`${to.url}/${entry.id}/data`, {
       agent: to.connections,
@@ -134,6 +138,7 @@ export async function copyEntry(from: NodeTrash, to: NodeTrash, entry: TrashEntr
     throw new DevclusterError('missing', 'TRASH_FAILED', message, { hint: "The agents' logs may say why.", cause });
   } finally {
     stream?.destroy();
+    await setPaused(to, false, createTimeoutSignal(1000)).catch(publishIgnoredError);
   }
 }
 

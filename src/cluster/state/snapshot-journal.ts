@@ -1,5 +1,5 @@
-// The journal of a running `snapshot save` or `restore`. It is written before each step that a kill would leave
-// unfinished, and only by the holder of the cluster's lock.
+// The journal of a running `snapshot save`, `snapshot restore` or `trash restore`. It is written before each step that a
+// kill would leave unfinished, and only by the holder of the cluster's lock.
 import { rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { valueOr } from '#support/errors';
@@ -17,6 +17,22 @@ export interface Journal {
   stagingNodes?: string[];
   /** Is set once all data is staged and all apps are stopped. From then on, a restore is finished instead of undone. */
   swap?: JournalSwap;
+  /** Is set if the data comes from the trash. */
+  removal?: JournalRemoval;
+}
+
+export interface JournalRemoval {
+  /** The removed app, and the id and the time of its removal. */
+  app: string;
+  id: string;
+  removedAt: number;
+  /** The app that gets the data. */
+  target: string;
+  /** How many volumes are restored, and how many instances run afterwards. */
+  volumes: number;
+  instances: number;
+  /** Is set once the command only waits for the app. */
+  isRestored?: boolean;
 }
 
 export interface JournalApp {
@@ -29,12 +45,22 @@ export interface JournalApp {
 
 export interface JournalSwap {
   /** The id in the snapshot's manifest. */
-  snapshot: string;
+  snapshot?: string;
   /** The time under which all replaced data goes to the trash, so that each app's is one removal. */
   replacedAt: number;
-  volumes: { app: string; node: string; volume: string }[];
+  volumes: JournalVolume[];
   /** The labels with which catalog entries start again, by app, where they must describe other data than before. */
   labels: Record<string, Record<string, string> | undefined>;
+}
+
+export interface JournalVolume {
+  app: string;
+  node: string;
+  volume: string;
+  /** The entry of the node's trash that has the data. Without one, the data is staged. */
+  entry?: string;
+  /** Whether the restore has created the volume, whose present data is then nothing to bring back. */
+  isPlaceholder?: boolean;
 }
 
 export interface JournalFile {
@@ -74,6 +100,10 @@ export function removePartialSnapshot(paths: StatePaths, cluster: string): void 
   if (!partialFile) return;
   valueOr(() => rmSync(partialFile, { force: true }), undefined);
   removeEmptyFolders(dirname(partialFile), paths.root);
+}
+
+export function nameCommand({ command, removal }: Journal): string {
+  return `${removal ? 'trash' : 'snapshot'} ${command}`;
 }
 
 /** Whether an app is as the command has left it. An app that somebody has changed since is left alone. */

@@ -1,10 +1,10 @@
 // Starts stopped apps and pods again, and restarts those that run.
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
+import { finishCommandThatStopped } from '../recovery/interrupted.ts';
 import { emptyChange } from '../rollout/change.ts';
 import { prepareEdit } from '../rollout/prepare-edit.ts';
 import { type Deployment, runDeployment } from '../rollout/run-deployment.ts';
-import { finishSnapshotOfApp } from '../snapshots/interrupted.ts';
 import { fetchStoredVersions } from '../versions/history.ts';
 import type { StoredVersion } from '../versions/restore-plan.ts';
 import { maxStoredVersions, openStopRecords } from '../versions/stop-records.ts';
@@ -37,7 +37,7 @@ async function runInOrder(request: AppsRequest, action: Action): Promise<AppOutc
   for (const level of levels) {
     context.signal.throwIfAborted();
     // A `snapshot restore` may have begun since the plan, and no app may start with a part of its data.
-    for (const { id } of level) await finishSnapshotOfApp(context, destination.cluster, id);
+    for (const { id } of level) await finishCommandThatStopped(context, destination.cluster, id);
     const members = await refreshLevel(request, level);
     outcomes.push(...(await changeTogether(members, (member) => runMember(request, action, member))));
   }

@@ -22,11 +22,11 @@ import { findUpstreamMarathon } from '../diagnosis/marathon-limits.ts';
 import { assertNoStrictViolations } from '../loading/strict.ts';
 import { checkSecrets } from '../preflight/check-secrets.ts';
 import { assertMarathonCanLaunch } from '../preflight/upstream-marathon.ts';
+import { finishCommandThatStopped } from '../recovery/interrupted.ts';
 import { toChange } from '../rollout/change.ts';
 import { isFailedDeployment } from '../rollout/deployment-error.ts';
 import { pointsAtMachine } from '../rollout/failure-hint.ts';
 import type { Deployed, DeployOptions } from '../rollout/run-deployment.ts';
-import { finishSnapshotOfApp } from '../snapshots/interrupted.ts';
 import { withAppLock } from '../targets/app-lock.ts';
 import type { Destination } from '../targets/destination.ts';
 import { runGroupChange } from '../trash/change-group.ts';
@@ -159,7 +159,7 @@ export async function addEntry(
     const preparedEntry = await find();
     await confirm?.(preparedEntry);
     const { id, isNew } = preparedEntry;
-    if (destination.cluster) await finishSnapshotOfApp(context, destination.cluster, id);
+    if (destination.cluster) await finishCommandThatStopped(context, destination.cluster, id);
     const lock = { ...options, id, command: verbatim('devcluster catalog add') };
     return await withAppLock(context, destination, lock, async () => {
       // While this command waited for the lock, another may have added or removed the entry, so it is prepared again

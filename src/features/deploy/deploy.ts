@@ -8,8 +8,8 @@ import { toAbsoluteId } from '#protocols/marathon/definition/path-id';
 import type { OperationContext } from '../context.ts';
 import { allApps } from '../definitions/definition.ts';
 import { orderByDependencies } from '../definitions/deployment-order.ts';
+import { finishInterruptedCommand } from '../recovery/interrupted.ts';
 import type { Deployed } from '../rollout/run-deployment.ts';
-import { finishInterruptedSnapshot } from '../snapshots/interrupted.ts';
 import type { Destination } from '../targets/destination.ts';
 import { noteEarlierData } from '../trash/notices.ts';
 import { assertRemovalsConfirmed } from './confirmed-removals.ts';
@@ -117,7 +117,7 @@ export async function beginDeployments(
   definitions: DefinitionFiles,
   command: 'deploy' | 'watch',
 ): Promise<() => Promise<void>> {
-  if (destination.cluster) await finishInterruptedSnapshot(context, destination.cluster);
+  if (destination.cluster) await finishInterruptedCommand(context, destination.cluster);
   await createEnclosingGroups(destination, definitions);
   await createOwnVolumes(destination, definitions);
   await noteEarlierData(context, destination, definitions);

@@ -1,12 +1,12 @@
 // Restores a snapshot for a test's `reset`, which also brings back apps that the test has changed or removed.
 
 import { isPod } from '../definitions/definition.ts';
+import type { VolumeApp } from '../recovery/inventory.ts';
+import { fetchApps, type Session } from '../recovery/session.ts';
+import { waitUntilRunning } from '../recovery/stop-and-start-apps.ts';
 import { runDeployment } from '../rollout/run-deployment.ts';
-import type { VolumeApp } from './internal/inventory.ts';
 import { listSavedVolumes, type SavedApp } from './internal/manifest.ts';
-import { waitUntilRunning } from './internal/stop-and-start-apps.ts';
 import { restoreSnapshot } from './restore.ts';
-import { fetchApps, type Session } from './session.ts';
 
 /**
  * Restores the volumes around `restoreApps`. Those that still exist come first, since their apps may not get healthy

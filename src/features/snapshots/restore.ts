@@ -8,16 +8,16 @@ import { type NodeTrash, readTrashes } from '../../cluster/data/trash.ts';
 import { warnOfMissedVolumes } from '../../cluster/nodes/missed-volumes.ts';
 import type { Journal } from '../../cluster/state/snapshot-journal.ts';
 import { warnOfDueJobs } from '../jobs/prepare-record.ts';
+import type { Session } from '../recovery/session.ts';
+import { throwChangedError, waitUntilRunning } from '../recovery/stop-and-start-apps.ts';
+import { type Finished, finishEarlierCommand, withStoppedWriters } from '../recovery/stopped-writers.ts';
+import { describeRestored, listRestoredApps, type RestoredApp } from '../recovery/undo.ts';
 import { listRemovals } from '../trash/content.ts';
 import { describeEvictions } from '../trash/evictions.ts';
 import { hasData } from '../trash/removals.ts';
 import { type SnapshotReader, withSnapshotFile } from './internal/file.ts';
-import { type Finished, finishEarlierCommand, withStoppedWriters } from './internal/recovery.ts';
 import { type AppSelector, planSnapshotRestore, type SnapshotRestorePlan } from './internal/restore-plan.ts';
-import { throwChangedError, waitUntilRunning } from './internal/stop-and-start-apps.ts';
 import { assertSnapshotFits, type Source, unpackSnapshot } from './internal/unpack.ts';
-import type { Session } from './session.ts';
-import { describeRestored, listRestoredApps, type RestoredApp } from './undo.ts';
 
 export interface RestoreRequest {
   path: string;

@@ -9,28 +9,23 @@ import { listAgents } from '../../cluster/data/agents/choose.ts';
 import { warnOfMissedVolumes } from '../../cluster/nodes/missed-volumes.ts';
 import type { Journal } from '../../cluster/state/snapshot-journal.ts';
 import { statePaths } from '../../runtime/paths.ts';
-import { assertNoneUnavailable } from '../volumes/nodes.ts';
-import { describeEntries } from './internal/catalog-entries.ts';
-import { type AppToCopy, copyApps, sumBytes } from './internal/copy-apps.ts';
-import { describeIrregularFile, type SnapshotWriter } from './internal/file.ts';
-import { describeUncovered, isPersistentVolume, type UncoveredData } from './internal/inventory.ts';
-import { createManifestHeader, type ManifestHeader } from './internal/manifest.ts';
-import { type SnapshotTarget, writeSnapshot } from './internal/publish.ts';
-import { finishEarlierCommand, withStoppedWriters } from './internal/recovery.ts';
+import { describeUncovered, isPersistentVolume, type UncoveredData } from '../recovery/inventory.ts';
+import { type ClusterVolumes, fetchInventory, type Session } from '../recovery/session.ts';
 import {
   findStoppedApps,
   startApps,
   throwChangedError,
   waitForOtherDeployments,
   waitUntilRunning,
-} from './internal/stop-and-start-apps.ts';
-import {
-  type ClusterVolumes,
-  createUncoveredError,
-  fetchInventory,
-  formatUpstreamHint,
-  type Session,
-} from './session.ts';
+} from '../recovery/stop-and-start-apps.ts';
+import { finishEarlierCommand, withStoppedWriters } from '../recovery/stopped-writers.ts';
+import { assertNoneUnavailable } from '../volumes/nodes.ts';
+import { describeEntries } from './internal/catalog-entries.ts';
+import { type AppToCopy, copyApps, sumBytes } from './internal/copy-apps.ts';
+import { createUncoveredError, formatUpstreamHint } from './internal/copying.ts';
+import { describeIrregularFile, type SnapshotWriter } from './internal/file.ts';
+import { createManifestHeader, type ManifestHeader } from './internal/manifest.ts';
+import { type SnapshotTarget, writeSnapshot } from './internal/publish.ts';
 
 export interface SaveRequest extends SnapshotTarget {
   header?: ManifestHeader;

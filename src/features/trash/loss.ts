@@ -1,4 +1,5 @@
 import { adaptCommands } from '#support/command-lines';
+import { restoreCommand } from '../recovery/restore-command.ts';
 
 /** What happens to the data of an app that is removed. */
 export interface DataLoss {
@@ -32,12 +33,6 @@ function explainMissingTrash(outcome: DataLoss['outcome']): string | undefined {
 
 export function isRestorable({ outcome }: DataLoss): boolean {
   return explainMissingTrash(outcome) === undefined;
-}
-
-/** @param target the app that gets the data */
-export function restoreCommand(app: string, id?: string, target = app): string {
-  const options = `${id === undefined ? '' : ` --id ${id}`}${target === app ? '' : ` --as ${target}`}`;
-  return adaptCommands`\`devcluster trash restore ${app}${options}\``;
 }
 
 export function describeLoss({ app, outcome, successor = 'NEW_ID' }: DataLoss): string {

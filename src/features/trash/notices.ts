@@ -8,9 +8,10 @@ import { type NodeTrash, readTrashes } from '../../cluster/data/trash.ts';
 import type { OperationContext } from '../context.ts';
 import { allApps, type Definitions } from '../definitions/definition.ts';
 import { declaredVolumes, volumesOf } from '../definitions/volumes.ts';
+import { restoreCommand } from '../recovery/restore-command.ts';
 import type { Destination } from '../targets/destination.ts';
 import { listVolumesOf, readTrash } from './content.ts';
-import { type DataLoss, describeLoss, restoreCommand } from './loss.ts';
+import { type DataLoss, describeLoss } from './loss.ts';
 import { defaultRemoval, hasUsableData } from './removals.ts';
 
 /** What happens to a removed app's data, with the persistence ids of its volumes. */

@@ -1,9 +1,9 @@
 // Groups the entries of the nodes' trash into removals, and plans how to restore them. Each entry is one persistent
 // volume.
 
-import { createHash } from 'node:crypto';
 import type { TrashEntry } from '#protocols/devcluster/trash';
 import { parseVolume } from '#protocols/marathon/persistence-id';
+import { computeRemovalId } from '../recovery/undo.ts';
 import type { VolumeHolder } from '../volumes/nodes.ts';
 
 /** An entry of a node's trash. */
@@ -21,6 +21,10 @@ export interface Removal {
   entries: LocatedTrashEntry[];
   /** How many of its volumes weren't found. */
   missing: number;
+  /**
+   * Whether a swap has begun. If no journal finishes it, because the app was changed or an earlier release began it, the
+   * next restore goes on from the entries' marks.
+   */
   isUnfinished: boolean;
 }
 
@@ -46,10 +50,6 @@ export function removalsOf(entries: readonly LocatedTrashEntry[]): Removal[] {
 function belongTogether(first: TrashEntry, entry: TrashEntry): boolean {
   const apartMs = first.volumes === undefined && entry.volumes === undefined ? sameRemovalMs : 0;
   return appOf(first) === appOf(entry) && first.reason === entry.reason && entry.removedAt - first.removedAt <= apartMs;
-}
-
-export function computeRemovalId({ app, reason, removedAt }: Pick<Removal, 'app' | 'reason' | 'removedAt'>): string {
-  return createHash('sha256').update(`${app} ${reason} ${removedAt}`).digest('hex').slice(0, 6);
 }
 
 function toRemoval(entries: [LocatedTrashEntry, ...LocatedTrashEntry[]]): Removal {

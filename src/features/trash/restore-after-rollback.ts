@@ -2,11 +2,12 @@ import { retry } from '#support/async/retry';
 import { amendError, type DevclusterError, messageOf } from '#support/errors';
 import { readTrashes } from '../../cluster/data/trash.ts';
 import type { OperationContext } from '../context.ts';
+import { restoreCommand } from '../recovery/restore-command.ts';
 import type { ClusterDestination, Destination } from '../targets/destination.ts';
-import type { ClusterTrash } from './content.ts';
-import { describeLoss, isRestorable, restoreCommand } from './loss.ts';
+import { listRemovals } from './content.ts';
+import { describeLoss, isRestorable } from './loss.ts';
 import type { VolumeLoss } from './notices.ts';
-import { restoreApp } from './restore.ts';
+import { restoreRemoval } from './restore.ts';
 
 /**
  * Restores the data of the apps that a deployment removed before it was rolled back.
@@ -47,16 +48,12 @@ async function restoreLoss(
   timeoutSeconds: number,
 ): Promise<void> {
   const { signal } = context;
-  const notArrivedError = new Error("it hasn't arrived in the trash");
-  const assertArrived = async () => {
+  const findArrivedRemoval = async () => {
     const nodes = await readTrashes(destination.cluster, signal);
-    if (nodes.some((node) => node.volumes.some((id) => volumes.includes(id)))) throw notArrivedError;
+    const removal = listRemovals(nodes).find(({ entries }) => entries.some(({ volume }) => volumes.includes(volume)));
+    if (removal && !nodes.some((node) => node.volumes.some((id) => volumes.includes(id)))) return removal;
+    throw new Error("it hasn't arrived in the trash");
   };
-  await retry(assertArrived, { timeoutMs: timeoutSeconds * 1000, maxDelayMs: 200, signal });
-  const choose = ({ removals }: ClusterTrash) => {
-    const removal = removals.find(({ entries }) => entries.some(({ volume }) => volumes.includes(volume)));
-    if (!removal) throw notArrivedError;
-    return removal;
-  };
-  await restoreApp(context, destination, { app, choose }, { timeoutSeconds });
+  const { id } = await retry(findArrivedRemoval, { timeoutMs: timeoutSeconds * 1000, maxDelayMs: 200, signal });
+  await restoreRemoval(context, destination, { app, id, target: app }, { timeoutSeconds });
 }

@@ -4,8 +4,8 @@ import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { noProgress } from '#support/logging/progress';
 import { createSecretStore } from '../../../src/cluster/data/secret-store.ts';
+import { finishInterruptedCommand } from '../../../src/features/recovery/interrupted.ts';
 import { listUnsourcedSecrets } from '../../../src/features/secrets/configured.ts';
-import { finishInterruptedSnapshot } from '../../../src/features/snapshots/interrupted.ts';
 import { createRuntime } from '../../../src/runtime/index.ts';
 import { statePaths } from '../../../src/runtime/paths.ts';
 import { createProject } from './recorded-cluster.ts';
@@ -43,7 +43,7 @@ describe.each(['down', 'down --all'])('`%s` with a damaged record and without Do
 it("doesn't skip an interrupted restore whose journal is unreadable, but still removes the cluster", async () => {
   const { project, paths, context, cluster } = await setUp();
   makeUnreadable(paths.snapshotJournal);
-  await expect(finishInterruptedSnapshot(context, cluster)).rejects.toThrow(paths.snapshotJournal);
+  await expect(finishInterruptedCommand(context, cluster)).rejects.toThrow(paths.snapshotJournal);
   expect((await runCommand(project, ['down'])).code).toBe(0);
 });
 

@@ -8,7 +8,7 @@ import { volumesPath } from '#protocols/devcluster/volumes';
 import { makeFolder } from '#support/files/file-io';
 import { createMarathonClient } from '../../../src/clients/marathon.ts';
 import type { AgentState } from '../../../src/cluster/data/agent-requests.ts';
-import { createSession } from '../../../src/features/snapshots/session.ts';
+import { createSession } from '../../../src/features/recovery/session.ts';
 import type { ClusterDestination } from '../../../src/features/targets/destination.ts';
 import { trackOwnDeployments } from '../../../src/features/targets/own-deployments.ts';
 import { statePaths } from '../../../src/runtime/paths.ts';

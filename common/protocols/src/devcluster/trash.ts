@@ -45,7 +45,7 @@ export interface TrashEntry extends Partial<RemovalNote> {
   isFromFailedStart?: boolean | undefined;
   /** Whether a restore created the volume, so that it only has what the app wrote before it got its data. */
   isPlaceholder?: boolean | undefined;
-  /** Set from the start of a restore to its end. Such an entry is never evicted. */
+  /** Set from just before the swaps of a restore until all are done. Such an entry is never evicted. */
   restore?: RestoreMark | undefined;
 }
 
@@ -76,5 +76,5 @@ export interface SwapRequest {
   /** The persistence id of a volume that no task uses. */
   volume: string;
   /** The note for the new entry that receives the volume's present data. */
-  replaced: RemovalNote;
+  replaced: RemovalNote & Pick<TrashEntry, 'isPlaceholder'>;
 }

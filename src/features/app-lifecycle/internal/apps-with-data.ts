@@ -1,7 +1,7 @@
 // Finds the apps whose tasks get more time to stop, by the inventory that snapshots use.
 import { hasSidecar } from '../../../topology/services.ts';
 import { declaredVolumes } from '../../definitions/volumes.ts';
-import { createSession, fetchInventory } from '../../snapshots/session.ts';
+import { createSession, fetchInventory } from '../../recovery/session.ts';
 import type { StoppingApp } from '../../volumes/grace-periods.ts';
 import { assertNoneUnavailable } from '../../volumes/nodes.ts';
 import type { AppsRequest } from '../types.ts';

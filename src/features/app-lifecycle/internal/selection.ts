@@ -12,7 +12,7 @@ import { waitTimeoutMs, withClusterLock } from '../../../cluster/state/lock.ts';
 import { statePaths } from '../../../runtime/paths.ts';
 import { toAppDefinition, toGroupDefinition } from '../../definitions/responses.ts';
 import { volumesOf } from '../../definitions/volumes.ts';
-import { finishSnapshotOfApp, warnOfInterruptedSnapshot } from '../../snapshots/interrupted.ts';
+import { finishCommandThatStopped, warnOfInterruptedCommand } from '../../recovery/interrupted.ts';
 import { indexIds, resolveId } from '../../tasks/resolve-id.ts';
 import type { AppsRequest } from '../types.ts';
 import { buildDependencyGraph, type DependencyGraph, sortIntoLevels } from './dependency-levels.ts';
@@ -57,8 +57,8 @@ export async function withSelection<T>(
   const command = verbatim`devcluster ${action} ${ids.join(' ')}`;
   const runInTurn = async () => {
     for (const member of (await fetchSelection(request)).levels.flat())
-      await finishSnapshotOfApp(context, destination.cluster, member.id);
-    await warnOfInterruptedSnapshot(context, destination.cluster.record);
+      await finishCommandThatStopped(context, destination.cluster, member.id);
+    await warnOfInterruptedCommand(context, destination.cluster.record);
     const lock = { command, wait: request.waitsForLock, signal };
     return withClusterLock(paths, destination.name, lock, async () => work(await fetchSelection(request)));
   };

@@ -7,7 +7,7 @@ import type { JournalSwap } from '../../../cluster/state/snapshot-journal.ts';
 import { compareEntryData } from '../../catalog/data-compatibility.ts';
 import { type DataEnvironment, type EntryDataInfo, readEntryDataInfo } from '../../catalog/data-info.ts';
 import { adoptRestoredData } from '../../catalog/data-label.ts';
-import type { ClusterVolumes, Session } from '../session.ts';
+import type { ClusterVolumes, Session } from '../../recovery/session.ts';
 import type { SavedApp } from './manifest.ts';
 
 const toEnvironment = ({ context, destination }: Session): DataEnvironment => ({

@@ -3,7 +3,7 @@
 import { DevclusterError, messageOf } from '#support/errors';
 import type { StepHandle } from '#support/steps/run-steps';
 import type { VolumeHolder } from '../../volumes/nodes.ts';
-import { createByteCounter } from '../session.ts';
+import { createByteCounter } from './copying.ts';
 import type { SnapshotWriter } from './file.ts';
 import type { SavedApp, SavedVolume } from './manifest.ts';
 

@@ -5,7 +5,7 @@ import { DevclusterError, messageOf, systemCode } from '#support/errors';
 import { findNearestExisting, makeFolder } from '#support/files/file-io';
 import { openJournal, removePartialSnapshot } from '../../../cluster/state/snapshot-journal.ts';
 import type { StatePaths } from '../../../runtime/paths.ts';
-import { assertFreeSpace } from '../session.ts';
+import { assertFreeSpace } from './copying.ts';
 import { createSnapshotWriter, type SnapshotWriter } from './file.ts';
 
 export interface SnapshotTarget {

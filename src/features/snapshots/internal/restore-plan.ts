@@ -7,13 +7,14 @@ import type { JournalSwap } from '../../../cluster/state/snapshot-journal.ts';
 import { entryNames } from '../../catalog/find.ts';
 import { entryId } from '../../catalog/installed.ts';
 import { declaredVolumes } from '../../definitions/volumes.ts';
+import { describeUncovered, type UncoveredData, type VolumeApp } from '../../recovery/inventory.ts';
+import { fetchInventory, type Session } from '../../recovery/session.ts';
+import { waitForOtherDeployments } from '../../recovery/stop-and-start-apps.ts';
 import { assertNoneUnavailable, type VolumeHolder } from '../../volumes/nodes.ts';
-import { createUncoveredError, fetchInventory, formatUpstreamHint, type Session } from '../session.ts';
 import { checkEntries } from './catalog-entries.ts';
+import { createUncoveredError, formatUpstreamHint } from './copying.ts';
 import type { SnapshotReader } from './file.ts';
-import { describeUncovered, type UncoveredData, type VolumeApp } from './inventory.ts';
 import { listSavedVolumes, type SavedApp, type SavedVolume } from './manifest.ts';
-import { waitForOtherDeployments } from './stop-and-start-apps.ts';
 
 /** A volume that a restore replaces. */
 export interface Replacement {

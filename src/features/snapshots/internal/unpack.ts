@@ -6,8 +6,9 @@ import { endOfArchive } from '#support/tar/header';
 import { type Omission, sanitizeArchive } from '#support/tar/sanitize';
 import { formatByteSize } from '#support/text/byte-size';
 import { stageVolumeData } from '../../../cluster/data/volumes.ts';
+import type { Session } from '../../recovery/session.ts';
 import { findNode } from '../../volumes/nodes.ts';
-import { assertFreeSpace, createByteCounter, type Session } from '../session.ts';
+import { assertFreeSpace, createByteCounter } from './copying.ts';
 import type { SnapshotReader } from './file.ts';
 import type { SnapshotRestorePlan } from './restore-plan.ts';
 

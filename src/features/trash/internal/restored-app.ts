@@ -1,22 +1,29 @@
-// Finds out about the app into which a removal is restored: as Marathon has it, or as the trash has stored it.
+// Reads the app into which a removal is restored, from Marathon or from the trash, and has Marathon create its volumes.
 
 import { parseVolume } from '#protocols/marathon/persistence-id';
 import { countDesiredInstances, type Workload } from '#protocols/marathon/workload';
+import { graceMs, withDeadline } from '#support/async/deadline';
+import { retry } from '#support/async/retry';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
+import { createUnconfirmedChangeError } from '../../../clients/timeout.ts';
 import { fetchWorkloads } from '../../../clients/workloads.ts';
+import { readTrashes } from '../../../cluster/data/trash.ts';
 import type { OperationContext } from '../../context.ts';
 import { isPod, withInstances } from '../../definitions/definition.ts';
 import { toAppDefinition } from '../../definitions/responses.ts';
 import type { WorkloadDefinition } from '../../definitions/shape.ts';
 import { declaredVolumes, volumesOf } from '../../definitions/volumes.ts';
+import { restoreCommand } from '../../recovery/restore-command.ts';
+import type { Session } from '../../recovery/session.ts';
 import type { ChangeRequest } from '../../rollout/change.ts';
+import { asInterim, planScaling } from '../../rollout/scaling.ts';
+import { submitWhenUnlocked } from '../../rollout/submit-when-unlocked.ts';
 import type { ClusterDestination } from '../../targets/destination.ts';
 import { findSourceFolder } from '../../versions/folder.ts';
 import { planRestore, type StoredVersion } from '../../versions/restore-plan.ts';
 import { createNodesDownError, type VolumeHolder } from '../../volumes/nodes.ts';
 import { type ClusterTrash, unreachableNodes } from '../content.ts';
-import { restoreCommand } from '../loss.ts';
 import type { Removal } from '../removals.ts';
 
 /** The app as Marathon has it. */
@@ -58,12 +65,49 @@ export function findHolders(app: string, nodes: ClusterTrash['nodes'], current: 
   });
 }
 
-/** Returns the change that recreates the app from its stored definition, with source labels for the current files. */
-export async function planCreation(
-  context: OperationContext,
+/** Marathon only creates volumes for instances that it launches, so a new app runs for a moment without its data. */
+export async function awaitVolumes(
+  { context, destination, options }: Session,
   removal: Removal,
   target: string,
-): Promise<ChangeRequest> {
+): Promise<{ current: CurrentApp; holders: VolumeHolder[] }> {
+  const { signal } = context;
+  const timeoutMs = options.timeoutSeconds * 1000;
+  const deadline = performance.now() + timeoutMs;
+  const desiredInstances = instancesIn(removal);
+  const read = async () => {
+    const current = await readCurrent(destination, target);
+    return {
+      current,
+      holders: current ? findHolders(target, await readTrashes(destination.cluster, signal), current) : [],
+    };
+  };
+  if (destination.cluster.plan.runtime === 'docker') {
+    const { pullMissingImages } = await import('../../pulls/pull.ts');
+    const definition = (await readCurrent(destination, target))?.definition ?? storedDefinition(removal, target);
+    await pullMissingImages(context, destination, { apps: [definition], deadline });
+  }
+  const before = await read();
+  if (before.holders.length < desiredInstances) {
+    const change = before.current
+      ? asInterim(planScaling(before.current, Math.max(desiredInstances, before.current.instances)))
+      : await planCreation(context, removal, target);
+    const submitted = submitWhenUnlocked(destination, change, options.force, { signal, deadline });
+    await withDeadline(submitted, deadline + graceMs, () => createUnconfirmedChangeError(timeoutMs));
+  }
+  const checkVolumes = async () => {
+    const { current, holders } = await read();
+    if (current && holders.length >= desiredInstances) return { current, holders };
+    const message = `${target} has volumes for ${holders.length} of ${desiredInstances} instances`;
+    throw new DevclusterError('deployment', 'DEPLOYMENT_TIMEOUT', message, {
+      hint: adaptCommands('`devcluster apps` says why.'),
+    });
+  };
+  return retry(checkVolumes, { timeoutMs: deadline - performance.now(), maxDelayMs: 200, signal });
+}
+
+/** Returns the change that recreates the app from its stored definition, with source labels for the current files. */
+async function planCreation(context: OperationContext, removal: Removal, target: string): Promise<ChangeRequest> {
   const stored = withInstances(storedDefinition(removal, target), instancesIn(removal));
   const version = stored as unknown as StoredVersion;
   const plan = planRestore(undefined, version, await findSourceFolder(version), new Date());

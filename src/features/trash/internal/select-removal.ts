@@ -2,9 +2,10 @@
 
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
+import type { Journal, JournalRemoval } from '../../../cluster/state/snapshot-journal.ts';
 import { catalogGroup } from '../../catalog/installed.ts';
+import { restoreCommand } from '../../recovery/restore-command.ts';
 import type { ClusterTrash } from '../content.ts';
-import { restoreCommand } from '../loss.ts';
 import { defaultRemoval, hasData, isPlaceholder, type Removal } from '../removals.ts';
 
 /** What the user has asked to restore. */
@@ -16,15 +17,30 @@ export interface RemovalChoice {
   target: string;
 }
 
-/** @throws DevclusterError NOT_IN_TRASH */
-export function selectRemoval(trash: ClusterTrash, { app, id, target }: RemovalChoice): Removal {
+export function findRemoval(removals: readonly Removal[], { app, id, target }: RemovalChoice): Removal | undefined {
+  if (id === undefined) return defaultRemoval(removals, app, target);
+  return removals.find((each) => each.app === app && each.id === id);
+}
+
+/** Whether the journal is that of the same restore, whose data is now in the volumes. */
+export function repeatsRestore(
+  journal: Journal,
+  removals: readonly Removal[],
+  choice: RemovalChoice,
+): journal is Journal & { removal: JournalRemoval } {
+  const { app, id, target } = choice;
+  const { removal, swap } = journal;
+  if (removal?.app !== app || removal.target !== target || (id ?? removal.id) !== removal.id) return false;
+  if (!(swap || removal.isRestored) || removals.some((each) => each.app === target && each.isUnfinished)) return false;
+  // The app may have been removed again since, or changed before any data was swapped.
+  return (findRemoval(removals, choice)?.removedAt ?? 0) < removal.removedAt;
+}
+
+export function createNotInTrashError(trash: ClusterTrash, { app, id, target }: RemovalChoice): DevclusterError {
   const appRemovals = trash.removals.filter((each) => each.app === app && hasData(each));
-  const removal =
-    id === undefined ? defaultRemoval(trash.removals, app, target) : appRemovals.find((each) => each.id === id);
-  if (removal) return removal;
   const unqueriedNodes = trash.nodes.filter(({ state }) => state === 'unreachable');
   if (appRemovals.length === 0 && unqueriedNodes.length > 0)
-    throw new DevclusterError(
+    return new DevclusterError(
       'notFound',
       'NOT_IN_TRASH',
       `No data of ${app} was found, but not all nodes could be asked`,
@@ -33,10 +49,13 @@ export function selectRemoval(trash: ClusterTrash, { app, id, target }: RemovalC
       },
     );
   const message =
-    id === undefined && appRemovals.length > 0
+    id === undefined &&
+    (appRemovals.length > 0 || trash.removals.some((each) => each.app === app && each.reason === 'replaced'))
       ? `${target} has been restored since ${target === app ? 'its last removal' : `the last removal of ${app}`}`
       : `The trash has no data of ${app}${id === undefined ? '' : ` with the id ${id}`}`;
-  throw new DevclusterError('notFound', 'NOT_IN_TRASH', message, { hint: notInTrashHint(trash.removals, app, target) });
+  return new DevclusterError('notFound', 'NOT_IN_TRASH', message, {
+    hint: notInTrashHint(trash.removals, app, target),
+  });
 }
 
 export function notInTrashHint(removals: readonly Removal[], app: string, target = app): string {

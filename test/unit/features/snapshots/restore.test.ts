@@ -2,9 +2,10 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { DevclusterError } from '#support/errors';
 import type { Journal } from '../../../../src/cluster/state/snapshot-journal.ts';
-import { finishEarlierCommand, runUndoably } from '../../../../src/features/snapshots/internal/recovery.ts';
+import { retryDuringTakeover } from '../../../../src/features/recovery/session.ts';
+import { finishEarlierCommand, runUndoably } from '../../../../src/features/recovery/stopped-writers.ts';
+import { assertFreeSpace } from '../../../../src/features/snapshots/internal/copying.ts';
 import { restoreSnapshot } from '../../../../src/features/snapshots/restore.ts';
-import { assertFreeSpace, retryDuringTakeover } from '../../../../src/features/snapshots/session.ts';
 import { createApp, createEntry, createFakeCluster, type FakeAgent, volumeOf } from '../fake-data-cluster.ts';
 import { writeSnapshotFile } from './snapshot-files.ts';
 

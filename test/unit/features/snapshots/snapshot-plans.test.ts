@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { takeInventory, type VolumeApp } from '../../../../src/features/snapshots/internal/inventory.ts';
+import { takeInventory, type VolumeApp } from '../../../../src/features/recovery/inventory.ts';
 import type { SavedApp } from '../../../../src/features/snapshots/internal/manifest.ts';
 import { planReplacements } from '../../../../src/features/snapshots/internal/restore-plan.ts';
 import { buildAppInfo } from '../../../support/builders.ts';

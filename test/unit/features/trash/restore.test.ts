@@ -2,11 +2,10 @@ import { describe, expect, it } from 'vitest';
 import { megabyte } from '#protocols/devcluster/budgets';
 import type { TrashEntry } from '#protocols/devcluster/trash';
 import { DevclusterError } from '#support/errors';
-import type { ClusterTrash } from '../../../../src/features/trash/content.ts';
 import { describeEvictions, type TrashChange } from '../../../../src/features/trash/evictions.ts';
 import type { VolumeLoss } from '../../../../src/features/trash/notices.ts';
 import { removalsOf } from '../../../../src/features/trash/removals.ts';
-import { restoreApp } from '../../../../src/features/trash/restore.ts';
+import { restoreRemoval } from '../../../../src/features/trash/restore.ts';
 import { withDataRestored } from '../../../../src/features/trash/restore-after-rollback.ts';
 import { createApp, createEntry, createFakeCluster, type FakeAgent, volumeOf } from '../fake-data-cluster.ts';
 
@@ -14,8 +13,8 @@ const volumes = [volumeOf('/db')];
 
 async function failRestore(apps: object[], ...agents: FakeAgent[]) {
   const cluster = await createFakeCluster(apps, ...agents);
-  const request = { app: '/db', choose: ({ removals }: ClusterTrash) => removals[0]! };
-  const error = await restoreApp(cluster.context, cluster.destination, request, { timeoutSeconds: 5 }).then(
+  const request = { app: '/db', id: undefined, target: '/db' };
+  const error = await restoreRemoval(cluster.context, cluster.destination, request, { timeoutSeconds: 5 }).then(
     () => expect.fail('The restore has succeeded'),
     (thrown: DevclusterError) => thrown,
   );
@@ -69,16 +68,23 @@ describe('a restore from the trash', () => {
     expect(warnings).toEqual([expect.stringMatching(/evicts .* \/db that an earlier restore replaced/)]);
   });
 
-  it('names the command that finishes it after a failure, and lets eviction go on', async () => {
-    const onChange = (request: string) => (request.endsWith('pause') ? 200 : 500);
-    const { error, changes, warnings } = await failRestore([createApp('/db')], {
+  it('keeps the journal after a failed swap, and names the command that finishes it', async () => {
+    const onChange = (request: string) => (request.endsWith('swap') ? 500 : 200);
+    const { error, session, warnings } = await failRestore([createApp('/db')], {
       entries: incomplete,
       volumes,
       onChange,
     });
-    expect(error.message).toMatch(/No data is lost.*trash restore \/db --id/);
+    expect(error.message).toMatch(/No data is lost.*start` finishes the restore/);
     expect(warnings).toEqual([expect.stringContaining("1 of the volumes of /db aren't in the trash")]);
-    expect([changes[0], changes.at(-1)]).toEqual(['PUT trash/pause', 'DELETE trash/pause']);
+    expect(session.journal.read()?.swap?.volumes).toMatchObject([{ entry: incomplete[0]!.id }]);
+  });
+
+  it('lets eviction go on after a failed copy to another node, and names the command to repeat', async () => {
+    const onChange = (request: string) => (request.endsWith('pause') ? 200 : 500);
+    const { error, changes, session } = await failRestore([createApp('/db')], { entries }, { volumes, onChange });
+    expect(error.message).toMatch(/still in the trash.*trash restore \/db --id/);
+    expect([changes.at(-1), session.journal.read()]).toEqual(['DELETE trash/pause', undefined]);
   });
 });
 

@@ -14,10 +14,10 @@ import {
   type UnrecordedNode,
 } from '../../../../cluster/data/stored-data.ts';
 import { readDataLabel } from '../../../catalog/data-info.ts';
+import { describeUncovered, type UncoveredData } from '../../../recovery/inventory.ts';
+import { listDataOfRemovedNodes } from '../../../recovery/stray-volumes.ts';
 import { hasData, type Removal, removalsOf } from '../../../trash/removals.ts';
 import type { AppToCopy } from '../copy-apps.ts';
-import { describeUncovered, type UncoveredData } from '../inventory.ts';
-import { listDataOfRemovedNodes } from '../stray-volumes.ts';
 
 /** What Marathon knows of the volumes. It is more recent than the journal of a node that is down. */
 export interface MarathonState {

@@ -12,10 +12,10 @@ import { type Journal, openJournal } from '../../../../cluster/state/snapshot-jo
 import { statePaths } from '../../../../runtime/paths.ts';
 import type { UnitStatus } from '../../../../runtime/types.ts';
 import type { OperationContext } from '../../../context.ts';
+import { createSession, fetchInventory } from '../../../recovery/session.ts';
+import { stopApps } from '../../../recovery/stop-and-start-apps.ts';
+import { runUndoably } from '../../../recovery/stopped-writers.ts';
 import { createClusterDestination } from '../../../targets/destination.ts';
-import { createSession, fetchInventory } from '../../session.ts';
-import { runUndoably } from '../recovery.ts';
-import { stopApps } from '../stop-and-start-apps.ts';
 import type { ClusterState } from './cluster-state.ts';
 
 export interface WriterStop {

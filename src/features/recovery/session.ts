@@ -1,33 +1,25 @@
-// What saving and restoring a snapshot share: the state of one run, and its view of the cluster.
+// What saves and restores share: the state of one run, and its view of the cluster.
 
 import type { Workload } from '#protocols/marathon/workload';
 import { retry } from '#support/async/retry';
-import { adaptCommands } from '#support/command-lines';
-import { DevclusterError } from '#support/errors';
-import type { StepHandle } from '#support/steps/run-steps';
-import { formatByteSize } from '#support/text/byte-size';
 import { isUnreachable } from '../../clients/http.ts';
 import { fetchWorkloads } from '../../clients/workloads.ts';
-import { findUnsupportedWorkDir } from '../../cluster/data/agents/choose.ts';
 import { readRemovedNodes } from '../../cluster/data/inventory.ts';
 import { fetchNodeVolumes, type NodeVolumes } from '../../cluster/data/volumes.ts';
+import { findClusterLockHolder, withClusterLock } from '../../cluster/state/lock.ts';
 import { type JournalFile, openJournal } from '../../cluster/state/snapshot-journal.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import type { OperationContext } from '../context.ts';
 import type { DeployOptions } from '../rollout/run-deployment.ts';
 import type { ClusterDestination } from '../targets/destination.ts';
 import type { GracefulStopOptions } from '../volumes/graceful-stop.ts';
-import {
-  describeUncovered,
-  type Inventory,
-  type ScalableApp,
-  takeInventory,
-  toScalableApp,
-  type UncoveredData,
-} from './internal/inventory.ts';
-import { addStrayVolumes } from './internal/stray-volumes.ts';
+import { type Inventory, type ScalableApp, takeInventory, toScalableApp } from './inventory.ts';
+import { addStrayVolumes } from './stray-volumes.ts';
 
-export type SessionOptions = Pick<DeployOptions, 'timeoutSeconds' | 'timeoutSetting' | 'stayUpMs'> &
+export type SessionOptions = Pick<
+  DeployOptions,
+  'timeoutSeconds' | 'timeoutSetting' | 'stayUpMs' | 'force' | 'logsInstanceChanges'
+> &
   GracefulStopOptions;
 
 export interface Session {
@@ -39,8 +31,6 @@ export interface Session {
 
 /** Another Marathon leads within this time after a node is lost. */
 const takeoverMs = 30_000;
-/** The cluster's services need some space too. */
-const spareBytes = 16 << 20;
 
 export function createSession(
   context: OperationContext,
@@ -48,6 +38,20 @@ export function createSession(
   options: SessionOptions,
 ): Session {
   return { context, destination, options, journal: openJournal(statePaths(context.env), destination.name) };
+}
+
+/** Runs `work` with the cluster's lock. A command that holds it is named and waited for. */
+export async function withLockedSession<T>(
+  context: OperationContext,
+  destination: ClusterDestination,
+  { command, options }: { command: string; options: SessionOptions },
+  work: (session: Session) => Promise<T>,
+): Promise<T> {
+  const paths = statePaths(context.env);
+  const holder = await findClusterLockHolder(paths, destination.name);
+  if (holder !== undefined) context.progress.note(`waiting for another command (${holder})`);
+  const lock = { command, wait: true, signal: context.signal };
+  return withClusterLock(paths, destination.name, lock, () => work(createSession(context, destination, options)));
 }
 
 /** Returns a session that Ctrl-C doesn't abort, for the steps that must follow in any case. */
@@ -102,48 +106,4 @@ export async function fetchInventory(
   const { env, signal } = session.context;
   const removedNodes = await readRemovedNodes(session.destination.cluster.record, { paths: statePaths(env), signal });
   return { ...addStrayVolumes(inventory, { workloads, nodes, removedNodes }), workloads, nodes };
-}
-
-/** Says what to do if upstream agents have no sidecar that could copy their volumes. */
-export function formatUpstreamHint({ destination }: Session): string {
-  const workDir = findUnsupportedWorkDir(destination.cluster);
-  if (workDir)
-    return `The upstream agents' work_dir ${workDir} lies outside their nodes' data, where snapshots can't reach it. Use the database's own dump, and leave work_dir out of a new cluster.`;
-  return "Snapshots can't reach the volumes of upstream agents that require credentials. Use the database's own dump.";
-}
-
-export function createUncoveredError(session: Session, uncovered: readonly UncoveredData[]): DevclusterError {
-  const message = `Snapshots can't cover ${uncovered.map(describeUncovered).join(', nor ')}`;
-  const hint = uncovered.every(({ kind }) => kind === 'upstream')
-    ? formatUpstreamHint(session)
-    : "They need volumes of the type `root`. Otherwise use the database's own dump.";
-  return new DevclusterError('missing', 'VOLUMES_NOT_COVERED', message, { hint, details: { uncovered } });
-}
-
-/** @param disk names the disk within a sentence @throws DevclusterError DISK_FULL */
-export function assertFreeSpace(neededBytes: number, freeBytes: number, disk: string): void {
-  if (neededBytes + spareBytes <= freeBytes) return;
-  const [needed, free] = [neededBytes + spareBytes, freeBytes].map((bytes) => formatByteSize(bytes));
-  throw new DevclusterError('missing', 'DISK_FULL', `The data needs ${needed}, but ${disk} has only ${free} free`, {
-    hint: adaptCommands(
-      'Nothing was changed. Free some space; `devcluster snapshot list` and `devcluster trash` show data that you may no longer need.',
-    ),
-    details: { neededBytes, freeBytes },
-  });
-}
-
-/** Returns a function that passes archives through, and shows in the step how much of the total they have had. */
-export function createByteCounter(step: StepHandle, totalBytes: number) {
-  let [copiedBytes, lastText] = [0, ''];
-  return async function* countBytes(archive: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-    for await (const chunk of archive) {
-      copiedBytes += chunk.length;
-      // The total is an estimate, which an archive may exceed.
-      const percent = Math.min(99, Math.floor((100 * copiedBytes) / totalBytes));
-      const text = totalBytes > 0 ? `${percent}% of ${formatByteSize(totalBytes)}` : '';
-      if (text !== lastText) step.update(text);
-      lastText = text;
-      yield chunk;
-    }
-  };
 }

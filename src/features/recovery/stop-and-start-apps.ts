@@ -8,15 +8,17 @@ import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
 import { fallBackTo } from '#support/ignored-errors';
 import { runStep } from '#support/steps/run-steps';
-import { listAgents } from '../../../cluster/data/agents/choose.ts';
-import { isStillStopped, type Journal } from '../../../cluster/state/snapshot-journal.ts';
-import { recordRelaunchedTasks } from '../../planner/relaunched-tasks.ts';
-import { type ChangeRequest, emptyChange } from '../../rollout/change.ts';
-import { runDeployment } from '../../rollout/run-deployment.ts';
-import { asInterim, planScaling } from '../../rollout/scaling.ts';
-import { submitWhenUnlocked } from '../../rollout/submit-when-unlocked.ts';
-import { withGracePeriods } from '../../volumes/graceful-stop.ts';
-import { assertNoneUnavailable, findNode } from '../../volumes/nodes.ts';
+import { listAgents } from '../../cluster/data/agents/choose.ts';
+import { isStillStopped, type Journal } from '../../cluster/state/snapshot-journal.ts';
+import { recordRelaunchedTasks } from '../planner/relaunched-tasks.ts';
+import { type ChangeRequest, emptyChange } from '../rollout/change.ts';
+import { runDeployment } from '../rollout/run-deployment.ts';
+import { asInterim, planScaling } from '../rollout/scaling.ts';
+import { submitWhenUnlocked } from '../rollout/submit-when-unlocked.ts';
+import type { StoppingApp } from '../volumes/grace-periods.ts';
+import { withGracePeriods } from '../volumes/graceful-stop.ts';
+import { assertNoneUnavailable, findNode } from '../volumes/nodes.ts';
+import type { ScalableApp } from './inventory.ts';
 import {
   fetchApps,
   fetchInventory,
@@ -24,8 +26,7 @@ import {
   retryDuringTakeover,
   type Session,
   withoutInterrupts,
-} from '../session.ts';
-import type { ScalableApp, VolumeApp } from './inventory.ts';
+} from './session.ts';
 
 const listIds = (apps: readonly { id: string }[]) => apps.map(({ id }) => id);
 
@@ -48,7 +49,7 @@ export async function waitForOtherDeployments(session: Session, ids: readonly st
  * data, and there is a warning for each app that had to be killed all the same.
  * @returns the journal with these apps
  */
-export async function stopApps(session: Session, journal: Journal, apps: readonly VolumeApp[]): Promise<Journal> {
+export async function stopApps(session: Session, journal: Journal, apps: readonly StoppingApp[]): Promise<Journal> {
   const { context } = session;
   context.signal.throwIfAborted();
   // Copying the data may have taken long, so the apps are read again.
@@ -76,7 +77,7 @@ export async function stopApps(session: Session, journal: Journal, apps: readonl
 /** The time in which tasks still use their volumes is added to the timeout, as far as it was granted. */
 async function waitUntilStopped(
   session: Session,
-  apps: readonly VolumeApp[],
+  apps: readonly StoppingApp[],
   deployments: readonly string[],
 ): Promise<void> {
   const graceMs = Math.max(0, ...apps.map(({ definition }) => selectGraceMs(definition)));
@@ -92,9 +93,10 @@ async function waitUntilStopped(
 }
 
 /** @throws DevclusterError if an app's agent is unreachable, since its tasks can't end then */
-async function listAppsUsingVolumes(session: Session, apps: readonly VolumeApp[]): Promise<string[]> {
+async function listAppsUsingVolumes(session: Session, apps: readonly StoppingApp[]): Promise<string[]> {
   const nodes = await fetchNodes(session);
-  const isUnavailable = ({ holders }: VolumeApp) => holders.some(({ node }) => findNode(nodes, node).state !== 'ready');
+  const isUnavailable = ({ holders }: StoppingApp) =>
+    holders.some(({ node }) => findNode(nodes, node).state !== 'ready');
   assertNoneUnavailable(listIds(apps.filter(isUnavailable)), nodes);
   const usedIds = nodes.flatMap(({ volumes }) => listIds(volumes.filter(({ isInUse }) => isInUse)));
   const using = apps.filter(({ holders }) =>
@@ -132,7 +134,8 @@ async function pollUntilNone(
  * @returns the deployment's id
  */
 async function submitScaling(session: Session, change: ChangeRequest): Promise<string> {
-  const submit = (deadline: number) => submitWhenUnlocked(session.destination, change, false, { deadline });
+  const submit = (deadline: number) =>
+    submitWhenUnlocked(session.destination, change, session.options.force, { deadline });
   return (await retryDuringTakeover(withoutInterrupts(session), submit)).deploymentId;
 }
 

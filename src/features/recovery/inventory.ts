@@ -4,13 +4,13 @@ import type { ListedVolume } from '#protocols/devcluster/volumes';
 import { parseVolume } from '#protocols/marathon/persistence-id';
 import type { StopTimes } from '#protocols/marathon/stop-times';
 import { countDesiredInstances, definitionOf, type Workload } from '#protocols/marathon/workload';
-import type { AgentState } from '../../../cluster/data/agent-requests.ts';
-import { isFullyRunning } from '../../app-state/counts.ts';
-import { describeMount, listWritableMounts } from '../../definitions/mounts.ts';
-import { toAppDefinition } from '../../definitions/responses.ts';
-import type { WorkloadDefinition } from '../../definitions/shape.ts';
-import { declaredVolumes, volumesOf } from '../../definitions/volumes.ts';
-import type { VolumeHolder } from '../../volumes/nodes.ts';
+import type { AgentState } from '../../cluster/data/agent-requests.ts';
+import { isFullyRunning } from '../app-state/counts.ts';
+import { describeMount, listWritableMounts } from '../definitions/mounts.ts';
+import { toAppDefinition } from '../definitions/responses.ts';
+import type { WorkloadDefinition } from '../definitions/shape.ts';
+import { declaredVolumes, volumesOf } from '../definitions/volumes.ts';
+import type { VolumeHolder } from '../volumes/nodes.ts';
 
 /** An app or pod, as far as stopping and starting it is concerned. */
 export interface ScalableApp {

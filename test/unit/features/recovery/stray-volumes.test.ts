@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { createListing, createUnknownListing } from '../../../../../src/cluster/data/listing.ts';
-import { describeUncovered, takeInventory } from '../../../../../src/features/snapshots/internal/inventory.ts';
-import { addStrayVolumes } from '../../../../../src/features/snapshots/internal/stray-volumes.ts';
-import { buildAppInfo } from '../../../../support/builders.ts';
+import { createListing, createUnknownListing } from '../../../../src/cluster/data/listing.ts';
+import { describeUncovered, takeInventory } from '../../../../src/features/recovery/inventory.ts';
+import { addStrayVolumes } from '../../../../src/features/recovery/stray-volumes.ts';
+import { buildAppInfo } from '../../../support/builders.ts';
 
 const idOf = (instance: number, app = 'db') => `${app}#data#${String(instance).repeat(36)}`;
 

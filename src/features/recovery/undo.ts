@@ -1,8 +1,8 @@
 // Tells the user how to get back the data that a restore has replaced.
 
+import { createHash } from 'node:crypto';
 import type { Journal } from '../../cluster/state/snapshot-journal.ts';
-import { restoreCommand } from '../trash/loss.ts';
-import { computeRemovalId } from '../trash/removals.ts';
+import { restoreCommand } from './restore-command.ts';
 
 export interface RestoredApp {
   id: string;
@@ -10,11 +10,23 @@ export interface RestoredApp {
   trashId?: string | undefined;
 }
 
+export function computeRemovalId({
+  app,
+  reason,
+  removedAt,
+}: {
+  app: string;
+  reason: string;
+  removedAt: number;
+}): string {
+  return createHash('sha256').update(`${app} ${reason} ${removedAt}`).digest('hex').slice(0, 6);
+}
+
 /** Derives the ids in the trash from the journal, so that they are known after Ctrl-C, and without the agents. */
 export function listRestoredApps({ journal: { swap }, apps }: { journal: Journal; apps: string[] }): RestoredApp[] {
   return apps.map((id) => ({
     id,
-    trashId: swap?.volumes.some(({ app }) => app === id)
+    trashId: swap?.volumes.some(({ app, isPlaceholder }) => app === id && !isPlaceholder)
       ? computeRemovalId({ app: id, reason: 'replaced', removedAt: swap.replacedAt })
       : undefined,
   }));

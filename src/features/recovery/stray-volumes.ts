@@ -3,8 +3,8 @@
 import { parseVolume } from '#protocols/marathon/persistence-id';
 import type { Workload } from '#protocols/marathon/workload';
 import { uniqueBy } from '#support/values/group-by';
-import type { RemovedNodeData } from '../../../cluster/data/stored-data.ts';
-import { volumesOf } from '../../definitions/volumes.ts';
+import type { RemovedNodeData } from '../../cluster/data/stored-data.ts';
+import { volumesOf } from '../definitions/volumes.ts';
 import type { AgentVolumes, Inventory, UncoveredData } from './inventory.ts';
 
 interface Sources {

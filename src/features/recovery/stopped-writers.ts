@@ -6,23 +6,27 @@
 
 import { adaptCommands } from '#support/command-lines';
 import { messageOf, valueOr, withOutcome } from '#support/errors';
-import { type Journal, removePartialSnapshot } from '../../../cluster/state/snapshot-journal.ts';
-import { statePaths } from '../../../runtime/paths.ts';
-import { awaitOnInterrupt } from '../../context.ts';
-import { withAppLock } from '../../targets/app-lock.ts';
-import { type Session, withoutInterrupts } from '../session.ts';
-import { describeRestored, listRestoredApps, listUndoLines } from '../undo.ts';
-import type { VolumeApp } from './inventory.ts';
+import { type Journal, nameCommand, removePartialSnapshot } from '../../cluster/state/snapshot-journal.ts';
+import { statePaths } from '../../runtime/paths.ts';
+import { awaitOnInterrupt } from '../context.ts';
+import { withAppLock } from '../targets/app-lock.ts';
+import type { StoppingApp } from '../volumes/grace-periods.ts';
+import { discardOnStagingNodes, swapEntries, swapVolumes } from './internal/swap.ts';
+import { restoreCommand } from './restore-command.ts';
+import { type Session, withoutInterrupts } from './session.ts';
 import { findStoppedApps, startApps, stopApps, waitUntilRunning } from './stop-and-start-apps.ts';
-import { discardOnStagingNodes, swapVolumes } from './swap.ts';
+import { describeRestored, listRestoredApps, listUndoLines } from './undo.ts';
 
 export interface Finished {
   journal: Journal;
-  /** The apps that were still stopped. After a restore, they have the snapshot's data. */
+  /** The apps that were still stopped. After a restore, they have the restored data. */
   apps: string[];
   /** Those of them that are starting. */
   started: string[];
 }
+
+/** Stops the apps, and returns the journal with them. A caller that holds an app's lock itself names that app here. */
+export type StopWriters = (apps?: readonly StoppingApp[]) => Promise<Journal>;
 
 /**
  * Lets `work` use the apps' volumes, and then starts the apps again. Until `work` has added a swap to the journal, a
@@ -32,13 +36,15 @@ export interface Finished {
 export function withStoppedWriters<T>(
   session: Session,
   first: Journal,
-  apps: readonly VolumeApp[],
-  work: (stopWriters: () => Promise<Journal>) => Promise<T>,
+  apps: readonly StoppingApp[],
+  work: (stopWriters: StopWriters) => Promise<T>,
 ): Promise<{ result: T; finished: Finished }> {
   const readJournal = () => session.journal.read() ?? first;
   const ids = apps.map(({ id }) => id);
   return withLockedApps(session, first.command, ids, async () => {
-    const result = await runUndoably(session, first, () => work(() => stopApps(session, readJournal(), apps)));
+    const result = await runUndoably(session, first, () =>
+      work((writers = apps) => stopApps(session, readJournal(), writers)),
+    );
     const finished = await runToEnd(session, readJournal());
     setInterruptMessage(session, finished);
     return { result, finished };
@@ -97,15 +103,21 @@ export async function finishEarlierCommand(session: Session): Promise<Finished |
   const journal = session.journal.read();
   if (!journal) return undefined;
   const finished = await runToEnd(session, journal);
-  if (finished.apps.length === 0) return finished;
-  const outcome = journal.swap ? "now has the snapshot's data" : 'keeps its data';
-  context.progress.note(`A \`snapshot ${journal.command}\` was interrupted; ${finished.apps.join(', ')} ${outcome}.`);
+  const { removal, swap } = journal;
+  const outcome = swap ? `now has the ${removal ? 'restored' : "snapshot's"} data` : 'keeps its data';
+  if (finished.apps.length > 0)
+    context.progress.note(`A \`${nameCommand(journal)}\` was interrupted; ${finished.apps.join(', ')} ${outcome}.`);
+  if (removal && !swap && !removal.isRestored)
+    context.progress.warn(
+      `An interrupted restore has left the data of ${removal.app} in the trash; ${restoreCommand(removal.app, removal.id, removal.target)} restores it.`,
+    );
   for (const line of listUndoLines(listRestoredApps(finished))) context.progress.note(line);
   // The command that follows may be the one that repairs an app.
   await waitUntilRunning(session, finished.started).catch((error: unknown) => {
     context.signal.throwIfAborted();
     context.progress.warn(messageOf(error));
   });
+  if (removal) session.journal.remove();
   return finished;
 }
 
@@ -113,17 +125,22 @@ export async function finishEarlierCommand(session: Session): Promise<Finished |
 async function finishJournal(session: Session, journal: Journal): Promise<Finished> {
   // Deleting comes first, since Marathon can't store a change on a full disk.
   removePartialSnapshot(statePaths(session.context.env), session.destination.name);
-  const stoppedForSwap = journal.swap && (await swapVolumes(session, journal, journal.swap));
+  const swapIn = journal.removal ? swapEntries : swapVolumes;
+  const stoppedForSwap = journal.swap && (await swapIn(session, journal, journal.swap));
   const uncleanNodes = await discardOnStagingNodes(session, journal);
   const stopped = stoppedForSwap ?? (await findStoppedApps(session, journal));
   const started = await startApps(session, stopped);
-  closeJournal(session, uncleanNodes);
+  closeJournal(session, journal, uncleanNodes);
   return { journal, apps: stopped.map(({ app }) => app.id), started };
 }
 
-/** Staged data is as large as the snapshot, so the journal remembers the nodes that couldn't delete theirs. */
-function closeJournal({ context, journal }: Session, uncleanNodes: string[]): void {
-  if (uncleanNodes.length > 0) {
+/**
+ * A restore from the trash uses up its data, so the journal remembers it until the app runs, in case it is repeated.
+ * Staged data is as large as the snapshot, so the journal also remembers the nodes that couldn't delete theirs.
+ */
+function closeJournal({ context, journal }: Session, { removal, swap }: Journal, uncleanNodes: string[]): void {
+  if (removal && swap) journal.write({ command: 'restore', apps: [], removal: { ...removal, isRestored: true } });
+  else if (uncleanNodes.length > 0) {
     journal.write({ command: 'restore', apps: [], stagingNodes: uncleanNodes });
     context.progress.warn(
       adaptCommands`Unpacked data may be left on ${uncleanNodes.join(', ')}. \`devcluster start\` deletes it.`,
