@@ -51,8 +51,9 @@ async function removeLockedCluster(context: ClusterContext, name: string, option
   if (!hasFolder && !record) return removeEverywhere(context, name, await offerDataToCaller(context, record, options));
   const mismatch = await assertInCurrentDaemon(context, record);
   if (record && (await isLeftToOtherJob(context, record))) {
-    // The runtime then only removes what this state folder has.
-    if (!options.keepData) await removeCluster(context, name, record, options);
+    // The runtime then only removes what this state folder has. The plan would lead the caller to the other job's nodes.
+    if (!(await offerDataToCaller(context, record.owner && record, options)))
+      await removeCluster(context, name, record, options);
     return false;
   }
   const keepData = await offerDataToCaller(context, record, options);

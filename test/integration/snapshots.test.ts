@@ -353,7 +353,7 @@ describe('`down` in a second checkout', { tags: ['release'] }, () => {
     expect(await second.run('down', '--json').json()).toMatchObject({ dataKept: true });
     await first.run('up', '--json').json();
     expect(readVolumes(workspace)).toEqual(rows);
-    expect(kept.stderr).toContain(`down -c ${workspace.cluster} --yes\n`);
+    expect(kept.stderr).toContain(`down -c ${workspace.cluster} --yes\``);
     await second.run('down', '-c', workspace.cluster, '--yes', '--json').json();
     expect(readVolumes(workspace)).toEqual([]);
   });

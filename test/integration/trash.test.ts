@@ -13,10 +13,9 @@ import { createClusterDestination } from '../../src/features/targets/destination
 import { restoreRemoval } from '../../src/features/trash/restore.ts';
 import { deadlineSeconds } from '../support/deadline.ts';
 import { skipped } from '../support/skipped.ts';
-import { noTerminal, openTerminal } from '../support/terminal.ts';
 import { createContainerCheck, sleepAfter } from './health-checks.ts';
 import { follow, postgres, testLostData } from './lost-data.ts';
-import { bin, createWorkspace, type Workspace } from './workspace.ts';
+import { createWorkspace, type Workspace } from './workspace.ts';
 
 let workspace: Workspace;
 
@@ -282,28 +281,6 @@ describe('other data', { tags: ['release'] }, () => {
     await follow(workspace, refused, /^trash restore/);
     expect((await workspace.spawn('exec', '/keep/renamed', '--', 'cat', 'data/rows')).stdout).toBe('row\nrow\n');
   });
-
-  test.skipIf(skipped(!noTerminal(), "`down`'s warning", noTerminal() ?? ''))(
-    '`down` in a terminal names the data, also of a stopped node, and Ctrl-C keeps it',
-    async () => {
-      await deployPod('node-2');
-      await workspace.run('remove', '/pods', '--json').json();
-      await keeper('/keep/live', 'echo row > data/rows', { constraints: [['node', 'IS', 'node-2']] });
-      await workspace.run('deploy', 'keeper.json', '--json').json();
-      await workspace.run('stop', 'node-2', '--json').json();
-      const terminal = openTerminal([process.execPath, bin, 'down'], {
-        cwd: workspace.folder,
-        env: workspace.environment,
-      });
-      await terminal.sees('add --keep-data');
-      terminal.type('\x03');
-      expect(await terminal.ended).toBe(130);
-      expect(terminal.shown.replace(/\s+/g, ' ')).toMatch(
-        /persistent volumes of .*\/keep\/live.*, and the trash with the data of \//,
-      );
-      await workspace.run('start', 'node-2', '--json').json();
-    },
-  );
 
   test('`trash empty` deletes it all, also on a node that is down', async () => {
     await keeper('/keep/deleted', 'echo row > data/rows', { constraints: [['node', 'IS', 'node-1']] });

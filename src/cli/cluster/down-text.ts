@@ -20,7 +20,7 @@ export function describeRemoval(removal: Removal, { isShared = false, option = '
   const careful = adaptCommands`Another checkout uses it, so only \`devcluster down -c ${name} --yes\` deletes its data without a copy.`;
   return [
     describeOutcome(removal),
-    ...(isShared && (saved || isDataKept) ? [careful] : []),
+    ...(isShared && (saved || isDataKept || keptSecrets.length > 0) ? [careful] : []),
     ...(keptSecrets.length > 0 ? [`The next \`up\` gets the ${secrets} again.`] : []),
     ...(removal.deletesKeptSecrets ? [`The secrets that were kept for '${name}' are deleted.`] : []),
     ...(saved ? describeWayBack(saved, option) : []),
@@ -67,9 +67,8 @@ export function createUnsavedError({ name, failure }: Removal, wording: Wording)
   const message = `The data of '${name}' can't be saved, so it is kept for the next \`up\`.\n${reason}`;
   return new DevclusterError('missing', 'DATA_NOT_SAVED', message, {
     hint: [
-      adaptCommands`The nodes are removed. \`devcluster up${option}\` brings them back with the data, and another \`down\` tries to save it again.`,
-      'To delete the data without a snapshot:',
-      adaptCommands`  devcluster down${isShared ? ` -c ${name}` : option} --yes`,
+      adaptCommands`Remove that cause, and run \`devcluster down${option}\` again. \`devcluster up${option}\` brings the cluster back.`,
+      adaptCommands`\`devcluster down${isShared ? ` -c ${name}` : option} --yes\` deletes the data without a snapshot.`,
     ].join('\n'),
     details: { name },
     cause: failure?.cause,

@@ -1,5 +1,6 @@
 /** Warns or refuses before a command changes a cluster that may not be the one that the user means. */
 
+import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import { DevclusterError } from '#support/errors';
 import { fallBackTo } from '#support/ignored-errors';
@@ -7,6 +8,7 @@ import { findOwnerFolder, findRemovedOwner, listOtherProjects } from '../../clus
 import { type ClusterRecord, isTemporary } from '../../cluster/state/record.ts';
 import type { Scope } from '../../config/scope.ts';
 import { isSameRepository } from '../../features/checkout/same-repository.ts';
+import { openHandover } from '../../features/down/handover.ts';
 import type { CommandContext, CommandSpec } from '../table/spec.ts';
 import { resolveScope } from './configuration.ts';
 import { waitForCtrlC } from './countdown.ts';
@@ -67,7 +69,7 @@ export function warnOfOtherProject(
   scope: Scope,
   record: ClusterRecord | undefined,
 ): NameConflict | undefined {
-  if (record) assertSameRepository(scope, record);
+  assertSameRepository(context, scope, record);
   warnOfRemovedOwner(context, scope, record);
   if (record && scope.file === undefined) warnInOtherRepository(context, scope, record);
   const conflict = findNameConflict(scope, record);
@@ -76,11 +78,15 @@ export function warnOfOtherProject(
   return conflict;
 }
 
-/** `run` and the library set the variable on purpose, so a temporary cluster may be used from any folder. */
-function assertSameRepository({ cluster, hiddenName, projectFolder }: Scope, record: ClusterRecord): void {
-  if (!hiddenName || !projectFolder || isTemporary(record)) return;
-  const ownerFolder = findOwnerFolder(record);
-  if (!ownerFolder || ownerFolder === projectFolder || isSameRepository(projectFolder, ownerFolder)) return;
+/**
+ * `run` and the library set the variable on purpose, so a temporary cluster may be used from any folder. A
+ * removed cluster still has an owner while its secrets wait for the next `up`.
+ */
+function assertSameRepository({ env }: CommandContext, scope: Scope, record: ClusterRecord | undefined): void {
+  const { cluster, hiddenName, projectFolder } = scope;
+  if (!hiddenName || !projectFolder || (record && isTemporary(record))) return;
+  const ownerFolder = record ? findOwnerFolder(record) : openHandover(env, cluster).read().projectFolder;
+  if (!ownerFolder || !existsSync(ownerFolder) || isSameRepository(projectFolder, ownerFolder)) return;
   const message = `DEVCLUSTER_NAME selects '${cluster}', which belongs to the project in ${ownerFolder}`;
   throw new DevclusterError('conflict', 'OTHER_PROJECT', message, {
     hint: `Run \`unset DEVCLUSTER_NAME\` to use this project's cluster '${hiddenName}', or add \`-c ${cluster}\` to change '${cluster}'.`,

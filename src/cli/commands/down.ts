@@ -37,7 +37,7 @@ async function removeOne(context: DownContext & { scope: Scope }): Promise<numbe
   const otherProjects = isNamed || !isPlanned(record) ? [] : listOtherProjects(record, scope, context.cwd);
   const isShared = !keepsData && otherProjects.length > 0;
   const readSecretSources = isNamed ? undefined : () => readConfiguredSources(context);
-  const removal = await remove(context, { name, isShared, readSecretSources });
+  const removal = await remove(context, { name, isShared, isNamed, readSecretSources });
   const { removed, saved, isDataKept } = removal;
   const document = {
     name,
@@ -71,7 +71,7 @@ async function removeAll(context: DownContext): Promise<number> {
   for (const name of names)
     try {
       const option = ` -c ${name}`;
-      const removal = await remove(context, { name, isShared: false }, option);
+      const removal = await remove(context, { name, isShared: false, isNamed: true }, option);
       if (removal.failure) throw createUnsavedError(removal, { option });
       removals.push(removal);
     } catch (error) {
@@ -101,7 +101,7 @@ async function removeAll(context: DownContext): Promise<number> {
  */
 async function remove(
   context: DownContext,
-  request: Pick<DownRequest, 'name' | 'isShared' | 'readSecretSources'>,
+  request: Pick<DownRequest, 'name' | 'isShared' | 'isNamed' | 'readSecretSources'>,
   option = '',
 ): Promise<Removal> {
   const { options, globals, signal } = context;

@@ -133,6 +133,7 @@ async function createInitialRecord(
     record.marathonPrincipal = record.hasData ? kept?.marathonPrincipal : newMarathonPrincipal;
     record.dockerDaemon = kept ? kept.dockerDaemon : daemons?.current;
   }
+  if (kept?.wasTemporary) record.wasTemporary = true;
   if (!kept?.allocation) return record;
   if (needsNewAddresses(kept, config)) record.needsNewAddresses = true;
   const { allocation, removedNodeAllocations, removedNodeVolumes } = kept;

@@ -10,6 +10,7 @@ import { readDataToDelete } from '../../cluster/data/inventory.ts';
 import { mayGetFiles, mayHaveData, mayHaveFiles } from '../../cluster/data/stored-data.ts';
 import { mayHaveUnrecordedData } from '../../cluster/data/unrecorded-data.ts';
 import { down } from '../../cluster/down.ts';
+import { findOwnerFolder } from '../../cluster/state/checkouts.ts';
 import { assertOwnStateFolder, type ClusterRecord, isPlanned } from '../../cluster/state/record.ts';
 import { awaitOnInterrupt, type OperationContext } from '../context.ts';
 import type { SavedData } from '../snapshots/final-save.ts';
@@ -23,6 +24,8 @@ export interface DownRequest {
   isConfirmed: boolean;
   /** Whether another checkout uses the cluster. Nobody there has agreed to lose its data, so --yes doesn't count. */
   isShared: boolean;
+  /** Whether -c or --all has selected the cluster, which the way back then does too. */
+  isNamed: boolean;
   /** Whether to wait for another command that is changing the cluster. */
   wait: boolean;
   readSecretSources?: ReadSecretSources | undefined;
@@ -101,8 +104,11 @@ async function rescue(
   try {
     const outcome = await saveVolumes(context, clusters, request, record);
     if (outcome.isDataKept) return outcome;
-    if (outcome.saved) await handover.create();
-    return { ...outcome, keptSecrets: await keepUnsourcedSecrets(context, request, record, handover.secrets) };
+    const keptSecrets = await keepUnsourcedSecrets(context, request, record, handover.secrets);
+    const snapshot = outcome.saved?.snapshot ?? handover.read().snapshot;
+    if (outcome.saved || keptSecrets.length > 0)
+      await handover.write({ projectFolder: record && findOwnerFolder(record), snapshot });
+    return { ...outcome, keptSecrets };
   } catch (cause) {
     const { signal } = context;
     if (isTerminated(signal)) await killNodes(clusters, record);
@@ -115,7 +121,7 @@ async function rescue(
 async function saveVolumes(
   context: OperationContext,
   clusters: ClusterContext,
-  { name, isShared }: DownRequest,
+  { name, isShared, isNamed }: DownRequest,
   record: ClusterRecord | undefined,
 ): Promise<Pick<Partial<Removal>, 'saved' | 'isDataKept'>> {
   if (!isPlanned(record)) {
@@ -132,7 +138,7 @@ async function saveVolumes(
   await assertOwnStateFolder(paths);
   // Most clusters have no data, so the save is only loaded now.
   const { saveFinalSnapshots } = await import('../snapshots/final-save.ts');
-  return { saved: await saveFinalSnapshots(context, cluster, { data, isShared }) };
+  return { saved: await saveFinalSnapshots(context, cluster, { data, isShared, isNamed }) };
 }
 
 /** SIGKILL may follow SIGTERM before tasks have had their time. The removal ends a node that can't be killed here. */

@@ -1,29 +1,42 @@
-// What `down` hands over to the next `up` of a cluster: the secrets that have no other copy, and the fact that a snapshot
-// waits. The folder lies outside the cluster's own, so that nothing takes it for a cluster, and a failed `up` leaves it.
+// What `down` hands over to the next `up` of a cluster: the secrets that have no other copy, and the name of its snapshot.
+// The folder lies outside the cluster's own, so that nothing takes it for a cluster, and a failed `up` leaves it.
 
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { listFolderIfExists, makeFolder, removeEmptyFolders } from '#support/files/file-io';
+import { valueOr } from '#support/errors';
+import { listFolderIfExists, makeFolder, removeEmptyFolders, writeFileAtomic } from '#support/files/file-io';
 import { removeTree } from '#support/files/remove-tree';
 import type { Variables } from '#support/processes/variables';
 import { createSecretStore, type SecretStore } from '../../cluster/data/secret-store.ts';
 import { checkClusterName, clusterNamePattern } from '../../config/names.ts';
 import { statePaths } from '../../runtime/paths.ts';
 
+interface HandoverInfo {
+  /** The project that the cluster belonged to. */
+  projectFolder?: string | undefined;
+  snapshot?: string | undefined;
+}
+
 export interface Handover {
   readonly secrets: SecretStore;
   exists(): boolean;
-  create(): Promise<void>;
+  read(): HandoverInfo;
+  write(info: HandoverInfo): Promise<void>;
   remove(): Promise<void>;
 }
 
 export function openHandover(env: Variables, cluster: string): Handover {
   const { handoversDir, root } = statePaths(env);
   const folder = join(handoversDir, checkClusterName(cluster));
+  const file = join(folder, 'handover.json');
   return {
     secrets: createSecretStore(join(folder, 'secrets')),
     exists: () => existsSync(folder),
-    create: () => makeFolder(folder, 0o700),
+    read: () => valueOr(() => JSON.parse(readFileSync(file, 'utf8')) as HandoverInfo, {}),
+    async write(info) {
+      await makeFolder(folder, 0o700);
+      await writeFileAtomic(file, JSON.stringify(info));
+    },
     async remove() {
       await removeTree(folder);
       removeEmptyFolders(handoversDir, root);

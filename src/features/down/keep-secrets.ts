@@ -1,4 +1,4 @@
-// Keeps the secrets of a cluster that `down` removes, unless a new cluster would get the same values elsewhere.
+// Keeps the secrets of a cluster that `down` removes, unless their sources have the same values.
 
 import type { SecretStore } from '../../cluster/data/secret-store.ts';
 import { findClusterFolder } from '../../cluster/state/checkouts.ts';
@@ -23,8 +23,7 @@ export async function keepUnsourcedSecrets(
   const storedNames = (await store.list()).map((secret) => secret.name);
   if (storedNames.length === 0) return [];
   const recorded = { sources: record?.config.secrets ?? {}, folder: (record && findClusterFolder(record)) ?? cwd };
-  const mainStore = record?.worktreeOf ? openSecretStore(context, record.worktreeOf) : undefined;
-  const sources = { ...((await readSecretSources?.()) ?? recorded), env, mainStore };
+  const sources = { ...((await readSecretSources?.()) ?? recorded), env };
   const names = await listUnsourcedSecrets(store, storedNames, sources);
   if (names.length > 0) await assertOwnStateFolder(statePaths(env));
   for (const each of names) await kept.set(each, await store.read(each), { isFallback: await store.isFallback(each) });

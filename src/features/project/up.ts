@@ -22,7 +22,7 @@ import { componentsIn } from '../../topology/services.ts';
 import type { OperationContext } from '../context.ts';
 import { readListedApps } from '../deploy/listed-apps.ts';
 import { openHandover } from '../down/handover.ts';
-import { resumeAfterDown } from '../down/resume.ts';
+import { finishHandover, resumeAfterDown } from '../down/resume.ts';
 import type { GitReader } from '../outdated/types.ts';
 import { finishInterruptedCommand } from '../recovery/interrupted.ts';
 import { retryWhenUnlocked } from '../rollout/retry-when-unlocked.ts';
@@ -71,10 +71,9 @@ export async function bringUp(
   const cluster = { ...started, outcome: firstAttempt.outcome };
   const interruptEffect = context.cleansUp && !options.keepFailed ? describeUndo(cluster.existing) : undefined;
   const phase: DeployPhase = { context: { ...context, interruptEffect }, cluster, loaded, logsInstanceChanges };
-  let isResumed = false;
+  let hasHandover = false;
   try {
-    if (!cluster.record.owner) await resumeAfterDown(context, started);
-    isResumed = !cluster.record.owner;
+    hasHandover = !cluster.record.owner && (await resumeAfterDown(context, started));
     if (!isRetry) await copyMainCheckoutSecrets(phase);
     if (!loaded.isRecorded && !isRetry) await storeSecretsOrWarn(phase);
     await finishInterruptedCommand(context, cluster);
@@ -87,8 +86,7 @@ export async function bringUp(
     else await deferSamples(phase);
     throw error;
   } finally {
-    // An interrupt may have removed the new cluster with its copy of the secrets.
-    if (isResumed && !context.signal.aborted) await openHandover(context.env, cluster.record.name).remove();
+    if (hasHandover) await finishHandover(clusterContext, cluster.record);
   }
 }
 

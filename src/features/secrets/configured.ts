@@ -47,22 +47,17 @@ export async function storeConfiguredSecrets(
   return { changed, problems };
 }
 
-/**
- * Lists the stored secrets that a new cluster wouldn't get with the same value.
- * @param mainStore the store that a worktree's cluster copies its secrets from
- */
+/** Lists the stored secrets that have no source, or whose source lacks their value. */
 export async function listUnsourcedSecrets(
   store: SecretStore,
   storedNames: readonly string[],
-  { sources, mainStore, ...environment }: SecretSources & SecretEnvironment & { mainStore?: SecretStore | undefined },
+  { sources, ...environment }: SecretSources & SecretEnvironment,
 ): Promise<string[]> {
   const names: string[] = [];
   for (const name of storedNames) {
     const source = Object.entries(sources).find(([each]) => secretPath(each) === name)?.[1];
-    const reads = [source && readSource(source, environment), mainStore?.read(name)];
-    const copies = await Promise.all(reads.map((read) => read?.catch(fallBackTo(undefined))));
-    const value = await store.read(name).catch(fallBackTo(undefined));
-    if (!value || !copies.some((copy) => copy?.equals(value))) names.push(name);
+    const copy = source && (await readSource(source, environment).catch(fallBackTo(undefined)));
+    if (!copy?.equals(await store.read(name))) names.push(name);
   }
   return names;
 }

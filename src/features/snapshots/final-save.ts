@@ -27,10 +27,11 @@ const windDownMs = 1000;
 export async function saveFinalSnapshots(
   context: OperationContext,
   cluster: OpenCluster,
-  { data, isShared }: { data: ClusterData; isShared: boolean },
+  { data, isShared, isNamed }: { data: ClusterData; isShared: boolean; isNamed: boolean },
 ): Promise<SavedData | undefined> {
   const { record } = cluster;
-  const store = openSnapshotStore(context.env, record.worktreeOf ?? record.name, record.name);
+  // Once the record is gone, -c alone doesn't tell which project a worktree's cluster belonged to.
+  const store = openSnapshotStore(context.env, isNamed ? record.name : (record.worktreeOf ?? record.name), record.name);
   const origin = isShared ? { isAutomatic: true } : { undo: { folder: findClusterFolder(record) } };
   const header = createManifestHeader({ cluster: record.name, ...origin });
   const saved: SavedData = { snapshot: undefined, trashSnapshots: [], bytes: 0 };

@@ -28,12 +28,12 @@ export interface SnapshotStore {
 
 /**
  * @param project the name of the cluster, or of the main checkout's cluster in a worktree
- * @param cluster the cluster whose snapshots named `undo-…` are read too
+ * @param cluster the cluster whose own folders are read too
  */
 export function openSnapshotStore(env: Variables, project: string, cluster = project): SnapshotStore {
   const paths = statePaths(env);
   const folder = paths.snapshotsDir(project);
-  const folders = [folder, paths.undoSnapshotsDir(cluster)];
+  const folders = [folder, paths.snapshotsDir(cluster), paths.undoSnapshotsDir(cluster)];
   const pathOf = (name: string) => {
     const files = folders.map((each) => join(each, `${checkName(name)}${extension}`));
     return files.find(existsSync) ?? files[0]!;

@@ -59,7 +59,7 @@ it('counts an unreadable secret among those that a removal loses', async () => {
   mkdirSync(paths.secretsDir, { recursive: true });
   writeFileSync(join(paths.secretsDir, 'token'), 'value');
   const store = { ...createSecretStore(paths.secretsDir), read: () => Promise.reject(new Error('EACCES')) };
-  const sources = { sources: {}, folder: project.cwd, env: {}, mainStore: undefined };
+  const sources = { sources: {}, folder: project.cwd, env: {} };
   expect(await listUnsourcedSecrets(store, ['token'], sources)).toEqual(['token']);
 });
 

@@ -21,7 +21,7 @@ export const clusterTopics = {
     page: 'start/concepts.md',
   },
   down: {
-    description: 'Removes the cluster with its apps and persistent volumes. Snapshots are kept.',
+    description: 'Removes the cluster with its apps and persistent volumes.',
     examples: {
       'Remove the cluster, after saving a snapshot of its data': 'devcluster down',
       'Remove the cluster, but keep its data for the next start': 'devcluster down --keep-data',
@@ -29,7 +29,8 @@ export const clusterTopics = {
     },
     notes: [
       "`down` saves a snapshot first. If it can't save everything, it keeps the data and fails. `--yes` skips the snapshot.",
-      'Secrets that have no source in devcluster.yml stay for the next `up`, until a `down --yes`.',
+      'A cluster keeps the snapshots of its last three `down`s. Secrets that have no source in devcluster.yml stay for ' +
+        'the next `up`, until a `down --yes`.',
     ],
     yesSummary: 'skip the snapshot, and delete the secrets too',
     page: 'data/removing-a-cluster.md',

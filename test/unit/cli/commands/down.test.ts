@@ -3,9 +3,11 @@ import { copyFileSync, existsSync, mkdirSync, renameSync, rmSync, utimesSync } f
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { exitCodes } from '#support/errors';
+import { createClusterContext } from '../../../../src/cluster/context.ts';
 import { withClusterLock } from '../../../../src/cluster/state/lock.ts';
 import { createRecordStore } from '../../../../src/cluster/state/record.ts';
 import { openHandover } from '../../../../src/features/down/handover.ts';
+import { finishHandover } from '../../../../src/features/down/resume.ts';
 import { createAgentFolder, stubFreeSpace, writeFile } from '../../cluster/data/cluster-on-disk.ts';
 import { createProject } from '../recorded-cluster.ts';
 import { runCommand } from '../stubbed-cluster.ts';
@@ -200,6 +202,13 @@ describe('the snapshots of `down`', () => {
     expect([(await run('snapshot remove undo-1')).code, existsSync(file)]).toEqual([0, false]);
   });
 
+  it("are found with -c, if -c has removed a worktree's cluster", async () => {
+    const { folder, run } = await setUp({ worktreeOf: 'main' });
+    folder.addVolume('/db');
+    const { snapshot } = JSON.parse((await run('down -c test --json')).stdout);
+    expect((await run('snapshot list -c test')).stdout).toContain(snapshot);
+  });
+
   it('are named by `prune` with their size, once their cluster is removed', async () => {
     const setup = await setUp();
     const { name } = await fillAndRemove(setup);
@@ -241,6 +250,29 @@ describe('secrets', () => {
     const { run, listKept } = await setUpSecrets({ configFolders: [(await createProject()).cwd] });
     await run('down --yes');
     expect(await listKept()).toEqual(['UNSET', 'db/key']);
+  });
+
+  it("stay in a worktree's cluster although the main checkout's has the same values", async () => {
+    const { run, listKept, paths } = await setUpSecrets({ worktreeOf: 'main' });
+    writeFile(join(paths.cluster('main').secretsDir, 'db/key'), 'value');
+    await run('down');
+    expect(await listKept()).toContain('db/key');
+  });
+
+  it('outlive an `up` that ends after their cluster was removed', async () => {
+    const { run, listKept, context, cluster } = await setUpSecrets();
+    await run('down');
+    await finishHandover(createClusterContext(context), cluster.record);
+    expect(await listKept()).toContain('db/key');
+  });
+
+  it.each([['up'], ['down', '--yes']])("aren't reached by `%s` in another repository", async (...line) => {
+    const { run, listKept, project } = await setUpSecrets();
+    await run('down');
+    const { cwd } = await createProject();
+    writeFile(join(cwd, 'devcluster.yml'), 'name: blog\nruntime: docker');
+    const { stdout } = await runCommand({ cwd, env: { ...project.env, DEVCLUSTER_NAME: 'test' } }, [...line, '--json']);
+    expect([JSON.parse(stdout).error.code, await listKept()]).toEqual(['OTHER_PROJECT', ['UNSET', 'db/key']]);
   });
 
   it('of a temporary cluster go with it', async () => {

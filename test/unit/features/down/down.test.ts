@@ -49,7 +49,7 @@ async function setUp(edit?: (record: PlannedRecord) => void, responses?: Respons
     /** Runs `down`, and tells what has become of the data. */
     async save({ isShared = false } = {}) {
       await clusters.records.write(cluster.record);
-      const request = { name: 'test', keepsData: false, isConfirmed: false, isShared, wait: false };
+      const request = { name: 'test', keepsData: false, isConfirmed: false, isShared, isNamed: false, wait: false };
       const { failure, isDataKept, saved } = await runDown(context, clusters, {
         ...request,
         describeWayBack: () => '',
@@ -232,7 +232,8 @@ it.each([
   const listApps = vi.fn().mockReturnValueOnce({ apps: [] });
   const { folder, save, paths } = await setUp(edit, { '/v2/apps': listApps });
   folder.addVolume('/db');
-  if (hasJournal) writeFile(paths.cluster('test').snapshotJournal, JSON.stringify({ command: 'restore', apps: [] }));
+  const journal = { command: 'restore', apps: [{ id: '/db', instances: 1 }] };
+  if (hasJournal) writeFile(paths.cluster('test').snapshotJournal, JSON.stringify(journal));
   expect(await save()).toEqual({ kind: 'saved' });
 });
 

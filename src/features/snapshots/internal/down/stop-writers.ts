@@ -60,7 +60,8 @@ async function selectUnitsToStop(
 async function stopUndrainedApps({ context, cluster }: WriterStop): Promise<void> {
   const destination = createClusterDestination(context, cluster);
   const session = createSession(context, destination, { timeoutSeconds: cluster.record.config.timeouts.deployment });
-  if (listAgents(destination.cluster).every(({ drainsAllTasks }) => drainsAllTasks) || session.journal.read()) return;
+  const hasStoppedApps = (session.journal.read()?.apps.length ?? 0) > 0;
+  if (listAgents(destination.cluster).every(({ drainsAllTasks }) => drainsAllTasks) || hasStoppedApps) return;
   const apps = (await fetchInventory(session)).apps.filter(({ definition }) => definition.container?.type !== 'DOCKER');
   const journal: Journal = { command: 'save', apps: [] };
   if (apps.length > 0) await runUndoably(session, journal, () => stopApps(session, journal, apps));
