@@ -76,6 +76,17 @@ async function removeLockedCluster(context: ClusterContext, name: string, option
   return record?.phase !== 'kept';
 }
 
+/** Reads a cluster's record, after finishing a removal that was killed once its data was saved. The caller holds the lock. */
+export async function readRecordAfterRemoval(
+  context: ClusterContext,
+  name: string,
+): Promise<ClusterRecord | undefined> {
+  const record = await context.records.read(name);
+  if (!record?.isSavedForRemoval) return record;
+  await removeLockedCluster(context, name, { keepData: false, wait: false });
+  return undefined;
+}
+
 /** Lets the caller save the data that would be deleted. @returns whether the data is kept */
 async function offerDataToCaller(
   context: ClusterContext,

@@ -5,6 +5,7 @@ import { describe, expect } from 'vitest';
 import { skipped } from '../support/skipped.ts';
 import { noTerminal } from '../support/terminal.ts';
 import { it } from './fixture.ts';
+import { follow } from './lost-data.ts';
 import { createTypist } from './typist.ts';
 import { deploy, fillVolumes, readVolumes, volumeApp, volumePod } from './volume-apps.ts';
 
@@ -139,3 +140,32 @@ it('`prune` spares running nodes whose record is lost, and `up` brings their dat
     .poll(async () => (await workspace.spawn('exec', '/data/db', '--', 'cat', 'data/rows').ended).stdout)
     .toBe(rows[0]);
 });
+
+it.for(['up', 'down'])(
+  '`%s` finishes a `down` that was killed while it deleted the saved data',
+  async (next, { workspace, cluster: _ }) => {
+    const definition = volumeApp('/data/db');
+    await deploy(workspace, definition);
+    const rows = fillVolumes(workspace, 'precious');
+    // The command kills itself once it has marked the record, and the test then damages the volume.
+    const hook = join(workspace.folder, 'kill.cjs');
+    writeFileSync(
+      hook,
+      `const fs = require('fs');
+    const rename = fs.promises.rename;
+    fs.promises.rename = async (from, to) => {
+      await rename(from, to);
+      if (to.endsWith('cluster.json') && fs.readFileSync(to, 'utf8').includes('isSavedForRemoval')) process.kill(process.pid, 'SIGKILL');
+    };
+    require('module').syncBuiltinESMExports();`,
+    );
+    await workspace.with({ env: { NODE_OPTIONS: `--require ${hook}` } }).spawn('down').ended;
+    expect(fillVolumes(workspace, 'half')).toHaveLength(1);
+
+    if (next === 'down') await workspace.run('down', '--json').json();
+    const started = await workspace.run('up', '--nodes', '1', '--no-samples');
+    await deploy(workspace, definition);
+    await follow(workspace, started, /^snapshot restore /);
+    expect(readVolumes(workspace)).toEqual(rows);
+  },
+);

@@ -8,7 +8,7 @@ import { isPlanned } from '../../cluster/state/record.ts';
 import type { Scope } from '../../config/scope.ts';
 import { awaitOnInterrupt } from '../../features/context.ts';
 import { type DownRequest, type Removal, runDown } from '../../features/down/down.ts';
-import { listHandovers } from '../../features/down/handover.ts';
+import { listHandovers, openHandover } from '../../features/down/handover.ts';
 import type { SecretSources } from '../../features/secrets/configured.ts';
 import { openSnapshotStore } from '../../features/snapshots/store.ts';
 import { readConfiguration, withScope } from '../cluster/configuration.ts';
@@ -34,7 +34,8 @@ async function removeOne(context: DownContext & { scope: Scope }): Promise<numbe
   // A variable that hides the file's name is worth a warning here even if the cluster is no other project's.
   const hiddenName = warnOfOtherProject(context, scope, record) ? undefined : findNameConflict(scope, record);
   if (hiddenName) context.progress.warn(hiddenName.warning);
-  const otherProjects = isNamed || !isPlanned(record) ? [] : listOtherProjects(record, scope, context.cwd);
+  const checkouts = isPlanned(record) ? record : openHandover(context.env, name).read();
+  const otherProjects = isNamed ? [] : listOtherProjects(checkouts, scope, context.cwd);
   const isShared = !keepsData && otherProjects.length > 0;
   const readSecretSources = isNamed ? undefined : () => readConfiguredSources(context);
   const removal = await remove(context, { name, isShared, isNamed, readSecretSources });

@@ -81,6 +81,8 @@ export interface ClusterRecord extends Stamped {
   outdatedUnits?: readonly string[];
   /** Is set in the phase `creating` if the cluster has data from before, which a failed `up` must not remove. */
   hasData?: boolean;
+  /** Is set in the phase `kept` once `down` has saved the data, and may have deleted a part. `up` deletes the rest. */
+  isSavedForRemoval?: true;
   /** The owner of a temporary cluster, which is removed when its owner ends. */
   owner?: ClusterOwner;
   /** Is set if a temporary cluster has lost its owner, to be kept after a failed test. Other tests may still use it. */

@@ -13,6 +13,7 @@ import type { ClusterConfig } from '../../config/types.ts';
 import { type ClusterContext, connectToCluster } from '../context.ts';
 import { assertInCurrentDaemon } from '../daemon/mismatch.ts';
 import { assertNoOtherJob } from '../daemon/other-job.ts';
+import { readRecordAfterRemoval } from '../down.ts';
 import { assertSeedIsSupported } from '../nodes/determinism.ts';
 import { recordCheckout } from '../state/checkouts.ts';
 import { assertSameOwner } from '../state/owner.ts';
@@ -42,7 +43,7 @@ import { findExistingState, hasDataWithoutRecord } from './undo.ts';
 export async function prepareRun(context: ClusterContext, options: UpOptions): Promise<UpRun> {
   const { loaded, owner } = options;
   const startedMs = performance.now();
-  const storedRecord = await context.records.read(loaded.config.name);
+  const storedRecord = await readRecordAfterRemoval(context, loaded.config.name);
   assertSameOwner(storedRecord, owner);
   const daemonMismatch = await assertInCurrentDaemon(context, storedRecord);
 

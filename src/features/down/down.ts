@@ -78,7 +78,7 @@ export async function runDown(
     onDockerSkipped: () => Object.assign(removal, { isUnconfirmed: true }),
   });
   try {
-    // Ctrl-C lets the tasks finish writing, and the removal end: the next `down` would save half-deleted volumes.
+    // Ctrl-C lets the tasks finish writing, and the removal end.
     return Object.assign(removal, { removed: await awaitOnInterrupt(context, removing) });
   } catch (error) {
     throw wayBack ? withOutcome(error, wayBack) : error;
@@ -107,7 +107,12 @@ async function rescue(
     const keptSecrets = await keepUnsourcedSecrets(context, request, record, handover.secrets);
     const snapshot = outcome.saved?.snapshot ?? handover.read().snapshot;
     if (outcome.saved || keptSecrets.length > 0)
-      await handover.write({ projectFolder: record && findOwnerFolder(record), snapshot });
+      await handover.write({
+        projectFolder: record && findOwnerFolder(record),
+        configFolders: record?.configFolders,
+        snapshot,
+      });
+    if (record && outcome.saved) await clusters.records.write({ ...record, phase: 'kept', isSavedForRemoval: true });
     return { ...outcome, keptSecrets };
   } catch (cause) {
     const { signal } = context;
@@ -124,6 +129,8 @@ async function saveVolumes(
   { name, isShared, isNamed }: DownRequest,
   record: ClusterRecord | undefined,
 ): Promise<Pick<Partial<Removal>, 'saved' | 'isDataKept'>> {
+  // An earlier `down` was killed during the deletion, so only its snapshot is whole.
+  if (record?.isSavedForRemoval) return {};
   if (!isPlanned(record)) {
     if (await mayHaveUnrecordedData(clusters, name)) throw new Error('Its record is missing or damaged');
     return {};

@@ -14,6 +14,8 @@ import { statePaths } from '../../runtime/paths.ts';
 interface HandoverInfo {
   /** The project that the cluster belonged to. */
   projectFolder?: string | undefined;
+  /** All checkouts that used it, as in its record. */
+  configFolders?: readonly string[] | undefined;
   snapshot?: string | undefined;
 }
 

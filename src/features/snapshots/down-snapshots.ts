@@ -53,6 +53,6 @@ export async function removeObsoleteSnapshots(
   const snapshots = await listSnapshotsOfDown(store, latest.cluster);
   for (const { name } of selectObsoleteSnapshots(snapshots, latest, existsSync)) {
     store.remove(name);
-    progress.note(`The snapshot ${name} is removed, since there are ${keptRuns} newer ones.`);
+    progress.warn(`The snapshot ${name} is removed, since there are ${keptRuns} newer ones.`);
   }
 }

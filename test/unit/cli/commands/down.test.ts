@@ -30,7 +30,7 @@ function addEmptyCluster({ project, cluster }: Setup, name: string, fields: obje
 async function fillAndRemove({ project, cluster, folder, run }: Setup) {
   await createRecordStore(project.env).write(cluster.record);
   createAgentFolder(folder.path).addVolume('/db');
-  const { stdout, stderr } = await run('down --json');
+  const { stdout, stderr } = await run('down --json --quiet');
   return { stderr, name: JSON.parse(stdout).snapshot as string };
 }
 
@@ -248,7 +248,7 @@ describe('secrets', () => {
 
   it('stay despite --yes if another checkout uses the cluster', async () => {
     const { run, listKept } = await setUpSecrets({ configFolders: [(await createProject()).cwd] });
-    await run('down --yes');
+    for (const line of ['down --yes', 'down --yes']) await run(line);
     expect(await listKept()).toEqual(['UNSET', 'db/key']);
   });
 
