@@ -109,7 +109,9 @@ export function testLostData(setting: Setting): void {
   if (!setting.skipsCommandVariants) {
     test('`diff` and `deploy` name the data that goes, and a removed app is not reported as deployed', async () => {
       await group(web, { ...web, id: 'new' });
-      expect((await run('diff', 'gr.json')).stdout).toMatch(/db is removed, with its data.*trash restore \/gr\/db/s);
+      expect((await run('diff', 'gr.json')).stdout).toMatch(
+        /db is removed, and its data moves.*trash restore \/gr\/db/s,
+      );
       const deployed = await run('deploy', 'gr.json');
       expect(deployed.stdout).toMatch(/^deployed: \/gr\/new(, \/gr\/web)?\nremoved: \/gr\/db\n$/);
       await restores(deployed);

@@ -44,7 +44,7 @@ export function formatPlan(planned: PlannedDeployment, style: Style): string {
   return [changes, ...planned.losses.map(describeLoss)].join('\n');
 }
 
-const dataText = { trash: ', with its data', deleted: ", and its data can't be restored" };
+const dataText = { trash: ', and its data moves to the trash', deleted: ", and its data can't be restored" };
 
 function formatHeading({ id, change, data }: PlannedChange, style: Style): string {
   switch (change) {

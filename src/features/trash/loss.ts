@@ -40,5 +40,5 @@ export function describeLoss({ app, outcome, successor = 'NEW_ID' }: DataLoss): 
   if (outcome === 'workDir') return `Removing ${app} can't be undone: ${why}, and those of any other app are deleted.`;
   if (why) return `Removing ${app} deletes its data, which can't be restored: ${why}.`;
   const when = outcome === 'later' ? ' when its node is back' : '';
-  return `Removing ${app} moves its data to the trash${when}; ${restoreCommand(app)} brings both back. If you have renamed it, use ${restoreCommand(app, undefined, successor)}.`;
+  return `Removing ${app} moves its data to the trash${when}; ${restoreCommand(app)} brings both back. If you have renamed it, run ${restoreCommand(app, undefined, successor)} after the removal.`;
 }

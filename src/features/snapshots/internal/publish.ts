@@ -66,11 +66,11 @@ function publishFile(partialFile: string, { path, onExisting }: SnapshotTarget):
 function toWriteError(error: unknown, path: string): unknown {
   const code = error instanceof DevclusterError ? undefined : systemCode(error);
   if (code === undefined) return error;
-  const isFull = code === 'ENOSPC' || code === 'EDQUOT';
+  const isFull = ['ENOSPC', 'EDQUOT', 'EFBIG'].includes(code);
   return new DevclusterError(
     isFull ? 'missing' : 'usage',
     isFull ? 'DISK_FULL' : 'FILE_NOT_WRITABLE',
-    `Can't write ${path}: ${isFull ? 'the disk is full' : messageOf(error)}`,
+    `Can't write ${path}: ${isFull && code !== 'EFBIG' ? 'the disk is full' : messageOf(error)}`,
     {
       hint: `${isFull ? 'Free some space' : "Check the folder's permissions"}, or save to another place with --file.`,
       cause: error,

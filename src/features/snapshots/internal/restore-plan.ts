@@ -8,6 +8,7 @@ import { entryNames } from '../../catalog/find.ts';
 import { entryId } from '../../catalog/installed.ts';
 import { declaredVolumes } from '../../definitions/volumes.ts';
 import { describeUncovered, type UncoveredData, type VolumeApp } from '../../recovery/inventory.ts';
+import { restoreCommand } from '../../recovery/restore-command.ts';
 import { fetchInventory, type Session } from '../../recovery/session.ts';
 import { waitForOtherDeployments } from '../../recovery/stop-and-start-apps.ts';
 import { assertNoneUnavailable, type VolumeHolder } from '../../volumes/nodes.ts';
@@ -73,6 +74,7 @@ export async function planSnapshotRestore(
     ...notDeployed.map((id) => `${id} isn't deployed, so its data isn't restored.`),
     ...notInSnapshot.map((id) => `${id} isn't in the snapshot, so it keeps its data.`),
     ...uncovered.map((data) => `The snapshot doesn't cover ${describeUncovered(data)}.`),
+    ...adviseAfterRename(notDeployed),
   ];
   for (const warning of select ? [] : warnings) session.context.progress.warn(warning);
   const [apps, replacements] = [plans.map(({ app }) => app), plans.flatMap((each) => each.replacements)];
@@ -99,12 +101,19 @@ async function createNothingToRestoreError(
   });
 }
 
+/** A snapshot only restores to the ids that it has, so a renamed app gets its data through the trash. */
+function adviseAfterRename(ids: readonly string[]): string[] {
+  if (ids.length === 0) return [];
+  const command = restoreCommand(ids.length === 1 ? ids[0]! : 'OLD_ID', undefined, 'NEW_ID');
+  return [`If you have renamed an app, deploy it under its old id, restore again, remove it, and run ${command}.`];
+}
+
 async function adviseDeploying(ids: readonly string[]): Promise<string> {
   const entries = (await entryNames()).filter((name) => ids.includes(entryId(name)));
   const advice = adaptCommands(
     'A snapshot has no definitions. Start the apps with `devcluster up`, `deploy` or `catalog add`, then restore again.',
   );
-  if (entries.length === 0) return advice;
+  if (entries.length === 0) return [advice, ...adviseAfterRename(ids)].join('\n');
   const commands = entries.map((name) => adaptCommands`  devcluster catalog add ${name}`);
   return [advice, 'For those from the catalog, run:', ...commands].join('\n');
 }

@@ -196,7 +196,7 @@ describe('a catalog entry', () => {
   it("is described with its own command, and with what becomes of its members' data", () => {
     const losses = ['/catalog/search/node', '/other'].map((id) => ({ app: id, outcome: 'trash' as const }));
     expect(describeOrphan({ id: '/catalog/search', isEntry: true }, losses)).toBe(
-      '/catalog/search still runs, but this project no longer lists it. To remove it, run `devcluster catalog remove search`. Removing /catalog/search/node moves its data to the trash; `devcluster trash restore /catalog/search/node` brings both back. If you have renamed it, use `devcluster trash restore /catalog/search/node --as NEW_ID`.',
+      '/catalog/search still runs, but this project no longer lists it. To remove it, run `devcluster catalog remove search`. Removing /catalog/search/node moves its data to the trash; `devcluster trash restore /catalog/search/node` brings both back. If you have renamed it, run `devcluster trash restore /catalog/search/node --as NEW_ID` after the removal.',
     );
   });
 });
