@@ -39,6 +39,8 @@ export interface ClusterPaths {
   readonly partitionsFile: string;
   /** What a running `snapshot save` or `restore` has to finish. */
   readonly snapshotJournal: string;
+  /** A copy of that journal, once a `trash restore` has swapped all its data. */
+  readonly swappedJournal: string;
   node(node: string): NodePaths;
 }
 
@@ -105,6 +107,7 @@ function clusterPaths(root: string, cluster: string, env: Variables): ClusterPat
     interceptDir: join(folder, 'intercept'),
     partitionsFile: join(folder, 'partitions.json'),
     snapshotJournal: join(folder, 'snapshot-journal.json'),
+    swappedJournal: join(folder, 'swapped-journal.json'),
     node(node) {
       if (!/^[A-Za-z0-9][A-Za-z0-9._-]*$/.test(node))
         throw new DevclusterError('usage', 'BAD_NODE_NAME', `'${node}' is not a valid node name`);

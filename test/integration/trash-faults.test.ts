@@ -1,6 +1,6 @@
 /** @module-tag release */
 // Kills `trash restore` at each of its steps. DEVCLUSTER_TEST_FAULTS=all tries both repairs after each.
-import { rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { httpJson } from '#support/http/client';
@@ -32,8 +32,8 @@ const stepsFromSwap = [
   ...numberSteps('swap', 2),
   ...numberSteps('unmark', 2),
   'start 1',
-  'journal 5',
   'close 1',
+  'wait 1',
 ];
 const steps = [...stepsBeforeSwap, ...stepsFromSwap];
 
@@ -42,8 +42,9 @@ function deployPod(id: string, node: string): Promise<void> {
   return deploy(workspace, { ...volumePod(id), scheduling: { placement } });
 }
 
-const killAt = (step: string) =>
-  runWithPause({ workspace }, restore, { step, onPause: (child) => child.kill('SIGKILL') });
+const findJournal = () => statePaths(workspace.environment).cluster(workspace.cluster).snapshotJournal;
+const killAt = (step: string, args = restore) =>
+  runWithPause({ workspace }, args, { step, onPause: (child) => child.kill('SIGKILL') });
 const listRemovals = async () =>
   (await workspace.run('trash', '--json').json<{ removals: { id: string }[] }>()).removals;
 
@@ -98,8 +99,8 @@ it.for(selectSteps(1))('is undone or finished by `start` after a kill at %s', as
   if (stepsBeforeSwap.includes(step)) {
     expect(readVolumes(workspace)).toEqual(presentRows);
     expect((await listRunningTasks(workspace))['/data/new']).toHaveLength(1);
-    await workspace.run(...restore, '--json').json();
-  }
+  } else expect(readVolumes(workspace)).toEqual(removedRows);
+  await workspace.run(...restore, '--json').json();
   await expectRestored();
 });
 
@@ -110,9 +111,55 @@ it.for(['stop 1', 'entry 5'])('keeps its data from `trash empty` after a kill at
   await expectRestored();
 });
 
+it('succeeds by the command that `trash empty` suggests between two swaps', async () => {
+  await killAt('swap 1');
+  await follow(workspace, await workspace.run('trash', 'empty'), /^trash restore/);
+  expect(readVolumes(workspace)).toEqual(removedRows);
+});
+
+it("doesn't count data that was deleted between two swaps as restored", async () => {
+  await killAt('swap 1');
+  for (const { id } of await listRemovals()) await workspace.run('trash', 'empty', '--id', id, '--json').json();
+  const { stderr } = await workspace.run('start');
+  expect(stderr).toMatch(/has left the trash.*scale \/data\/new 1/);
+  expect(stderr).not.toContain('now has');
+  expect((await workspace.run(...restore)).code).toBe(5);
+});
+
+it('remembers the real data of an app that an undone restore has left on empty volumes', async () => {
+  await workspace.run('remove', '/data/new', '--json').json();
+  await killAt('stop 1', ['trash', 'restore', '/data/old']);
+  await workspace.run('start', '--json').json();
+  await workspace.run('trash', 'empty', '--json').json();
+  fillVolumes(workspace, 'fresh');
+  await workspace.run('remove', '/data/old', '--json').json();
+  await workspace.run('trash', 'restore', '/data/old', '--json').json();
+  expect(readVolumes(workspace)).toEqual(removedRows);
+});
+
+it('shows earlier releases no app to start between two swaps', async () => {
+  await killAt('swap 1');
+  const { apps, swap } = JSON.parse(readFileSync(findJournal(), 'utf8'));
+  expect([apps, swap]).toEqual([[], undefined]);
+});
+
+it('keeps the volumes together if the pod is removed between two marks', async () => {
+  const { endpoints } = await workspace.run('status', '--json').json<StatusDocument>();
+  await killAt('entry 5');
+  await httpJson(`${endpoints?.marathon}/v2/pods/data/new`, { method: 'DELETE' });
+  await listRemovals();
+  await workspace.run('trash', 'restore', '/data/new', '--json').json();
+  expect(readVolumes(workspace)).toEqual(removedRows);
+});
+
+it('lets other commands lock the cluster while it waits for the app', async () => {
+  const onPause = () => workspace.run('up', '--json').json();
+  expect((await runWithPause({ workspace }, restore, { step: 'wait 1', onPause })).code).toBe(0);
+});
+
 it('goes on from the marks between two swaps, which is all that earlier releases left', async () => {
   await killAt('swap 1');
-  rmSync(statePaths(workspace.environment).cluster(workspace.cluster).snapshotJournal);
+  rmSync(findJournal());
   await workspace.run('trash', 'restore', '/data/new', '--json').json();
   await expectRestored();
 });

@@ -51,11 +51,16 @@ export async function run(context: Context<'trash'>): Promise<void> {
   const { marathon, cluster } = destination;
   const trash = await readTrash({ cluster, marathon }, group, context.signal);
   warnOfNodes(context, cluster, trash);
-  // Until its swaps begin, only the journal knows of a restore.
+  // Until its swaps begin, only the journal knows of a restore with --as.
   const restoring = valueOr(openJournal(statePaths(context.env), destination.name).read, undefined)?.removal;
-  for (const removal of trash.removals) removal.isUnfinished ||= removal.id === restoring?.id;
+  for (const removal of trash.removals) removal.isUnfinished ||= isRestoredBy(restoring, removal);
   if (!trash.isSettled) context.progress.warn("some data of removed apps hasn't reached the trash yet");
   return action === 'list' ? list(context, destination, trash, group) : empty(context, trash, group, restoring);
+}
+
+/** The swaps of a restore with --as hand the removal over to the other app, which changes its id. */
+function isRestoredBy(restore: JournalRemoval | undefined, { app, removedAt }: Removal): restore is JournalRemoval {
+  return restore?.removedAt === removedAt && [restore.app, restore.target].includes(app);
 }
 
 function stateOf({ isUnfinished, missing }: Removal): 'restoring' | 'incomplete' | 'complete' {
@@ -106,10 +111,12 @@ async function empty(
   const all = removalsIn(trash, group);
   const selected = all.filter((each) => (id === undefined ? !each.isUnfinished : each.id === id));
   await deleteRemovals(trash, selected, context.signal);
-  for (const kept of id === undefined ? all.filter(({ isUnfinished }) => isUnfinished) : [])
+  for (const kept of id === undefined ? all.filter(({ isUnfinished }) => isUnfinished) : []) {
+    const restore = isRestoredBy(restoring, kept) ? restoring : { ...kept, target: kept.app };
     context.progress.warn(
-      adaptCommands`The data of ${kept.app} is kept, since its restore is unfinished. ${restoreCommand(kept.app, kept.id, kept.id === restoring?.id ? restoring.target : kept.app)} finishes it; \`devcluster trash empty --id ${kept.id}\` deletes it.`,
+      adaptCommands`The data of ${kept.app} is kept, since its restore is unfinished. ${restoreCommand(restore.app, restore.id, restore.target)} finishes it; \`devcluster trash empty --id ${kept.id}\` deletes it.`,
     );
+  }
   const deleted = selected.filter(hasData).map(toDocument);
   const apps = [...new Set(deleted.map(({ app }) => app))].join(', ');
   const size = formatByteSize(deleted.reduce((sum, { bytes }) => sum + bytes, 0));

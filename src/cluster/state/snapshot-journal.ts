@@ -31,8 +31,6 @@ export interface JournalRemoval {
   /** How many volumes are restored, and how many instances run afterwards. */
   volumes: number;
   instances: number;
-  /** Is set once the command only waits for the app. */
-  isRestored?: boolean;
 }
 
 export interface JournalApp {
@@ -71,21 +69,33 @@ export interface JournalFile {
   remove(): void;
 }
 
-export function openJournal(paths: StatePaths, cluster: string): JournalFile {
-  const path = paths.cluster(cluster).snapshotJournal;
+/**
+ * A project may pin an earlier release, which shares the state folder. That release would take a restore from the trash
+ * for a snapshot's, and start the app with a part of its data, so such a journal is nested in an empty one.
+ */
+type StoredJournal = Journal & { trashRestore?: Journal };
+
+export function openJournal(
+  paths: StatePaths,
+  cluster: string,
+  file: 'snapshotJournal' | 'swappedJournal' = 'snapshotJournal',
+): JournalFile {
+  const path = paths.cluster(cluster)[file];
   return {
     read() {
       try {
         const text = readTextIfExistsSync(path) ?? '';
         // Nothing can be finished from damaged content, so it must not block the cluster.
-        return valueOr(() => JSON.parse(text) as Journal, undefined);
+        const stored = valueOr(() => JSON.parse(text) as StoredJournal, undefined);
+        return stored?.trashRestore ?? stored;
       } catch (error) {
         throw toStateFolderError(error, path);
       }
     },
     write(journal) {
+      const stored: StoredJournal = journal.removal ? { command: 'restore', apps: [], trashRestore: journal } : journal;
       try {
-        writeFileAtomicSync(path, JSON.stringify(journal), { flush: true });
+        writeFileAtomicSync(path, JSON.stringify(stored), { flush: true });
       } catch (error) {
         throw toStateFolderError(error, path);
       }

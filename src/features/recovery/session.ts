@@ -27,6 +27,11 @@ export interface Session {
   destination: ClusterDestination;
   options: SessionOptions;
   journal: JournalFile;
+  /**
+   * The journal of the last restore from the trash that has swapped all its data. Such a restore uses up its entries, so
+   * only this copy tells a repetition that nothing is lost. It stays until `trash restore` has waited for the app.
+   */
+  swappedJournal: JournalFile;
 }
 
 /** Another Marathon leads within this time after a node is lost. */
@@ -37,7 +42,9 @@ export function createSession(
   destination: ClusterDestination,
   options: SessionOptions,
 ): Session {
-  return { context, destination, options, journal: openJournal(statePaths(context.env), destination.name) };
+  const paths = statePaths(context.env);
+  const swappedJournal = openJournal(paths, destination.name, 'swappedJournal');
+  return { context, destination, options, journal: openJournal(paths, destination.name), swappedJournal };
 }
 
 /** Runs `work` with the cluster's lock. A command that holds it is named and waited for. */

@@ -107,7 +107,7 @@ export async function finishEarlierCommand(session: Session): Promise<Finished |
   const outcome = swap ? `now has the ${removal ? 'restored' : "snapshot's"} data` : 'keeps its data';
   if (finished.apps.length > 0)
     context.progress.note(`A \`${nameCommand(journal)}\` was interrupted; ${finished.apps.join(', ')} ${outcome}.`);
-  if (removal && !swap && !removal.isRestored)
+  if (removal && !swap)
     context.progress.warn(
       `An interrupted restore has left the data of ${removal.app} in the trash; ${restoreCommand(removal.app, removal.id, removal.target)} restores it.`,
     );
@@ -117,7 +117,6 @@ export async function finishEarlierCommand(session: Session): Promise<Finished |
     context.signal.throwIfAborted();
     context.progress.warn(messageOf(error));
   });
-  if (removal) session.journal.remove();
   return finished;
 }
 
@@ -130,17 +129,13 @@ async function finishJournal(session: Session, journal: Journal): Promise<Finish
   const uncleanNodes = await discardOnStagingNodes(session, journal);
   const stopped = stoppedForSwap ?? (await findStoppedApps(session, journal));
   const started = await startApps(session, stopped);
-  closeJournal(session, journal, uncleanNodes);
+  closeJournal(session, uncleanNodes);
   return { journal, apps: stopped.map(({ app }) => app.id), started };
 }
 
-/**
- * A restore from the trash uses up its data, so the journal remembers it until the app runs, in case it is repeated.
- * Staged data is as large as the snapshot, so the journal also remembers the nodes that couldn't delete theirs.
- */
-function closeJournal({ context, journal }: Session, { removal, swap }: Journal, uncleanNodes: string[]): void {
-  if (removal && swap) journal.write({ command: 'restore', apps: [], removal: { ...removal, isRestored: true } });
-  else if (uncleanNodes.length > 0) {
+/** Staged data is as large as the snapshot, so the journal remembers the nodes that couldn't delete theirs. */
+function closeJournal({ context, journal }: Session, uncleanNodes: string[]): void {
+  if (uncleanNodes.length > 0) {
     journal.write({ command: 'restore', apps: [], stagingNodes: uncleanNodes });
     context.progress.warn(
       adaptCommands`Unpacked data may be left on ${uncleanNodes.join(', ')}. \`devcluster start\` deletes it.`,

@@ -22,8 +22,8 @@ export interface Removal {
   /** How many of its volumes weren't found. */
   missing: number;
   /**
-   * Whether a swap has begun. If no journal finishes it, because the app was changed or an earlier release began it, the
-   * next restore goes on from the entries' marks.
+   * Whether a restore has marked the entries. If no journal finishes that restore, because it has failed or the app was
+   * changed, the next one goes on from the marks.
    */
   isUnfinished: boolean;
 }
@@ -72,6 +72,11 @@ function toRemoval(entries: [LocatedTrashEntry, ...LocatedTrashEntry[]]): Remova
 /** Empty volumes, as of an app that never started, would hide the removals that matter. */
 export function hasData({ bytes, missing, isUnfinished }: Removal): boolean {
   return bytes > 0 || missing > 0 || isUnfinished;
+}
+
+/** Whether an unfinished restore has moved some of the removal's data into a volume. */
+export function hasSwappedData({ entries }: Removal): boolean {
+  return entries.some(({ restore }) => restore?.into !== undefined);
 }
 
 /** Whether a restore has created all of the removal's volumes, which then never held the user's data. */

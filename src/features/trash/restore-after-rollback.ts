@@ -55,5 +55,5 @@ async function restoreLoss(
     throw new Error("it hasn't arrived in the trash");
   };
   const { id } = await retry(findArrivedRemoval, { timeoutMs: timeoutSeconds * 1000, maxDelayMs: 200, signal });
-  await restoreRemoval(context, destination, { app, id, target: app }, { timeoutSeconds });
+  await restoreRemoval(context, destination, { app, id, target: app, allowsEmpty: true }, { timeoutSeconds });
 }

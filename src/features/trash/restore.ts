@@ -3,6 +3,7 @@
  * nodes. Only then is the app stopped, and the data swapped in, by the same journal as for a snapshot.
  */
 
+import type { TrashEntry } from '#protocols/devcluster/trash';
 import { isIdInGroup } from '#protocols/marathon/definition/path-id';
 import { parseVolume } from '#protocols/marathon/persistence-id';
 import type { AppInfo } from '#protocols/marathon/types';
@@ -19,7 +20,7 @@ import type { OperationContext } from '../context.ts';
 import { isPod } from '../definitions/definition.ts';
 import { declaredVolumes } from '../definitions/volumes.ts';
 import { restoreCommand } from '../recovery/restore-command.ts';
-import { type Session, type SessionOptions, withLockedSession } from '../recovery/session.ts';
+import { createSession, type Session, type SessionOptions, withLockedSession } from '../recovery/session.ts';
 import { throwChangedError, waitUntilRunning } from '../recovery/stop-and-start-apps.ts';
 import { finishEarlierCommand, type StopWriters, withStoppedWriters } from '../recovery/stopped-writers.ts';
 import { describeRestored } from '../recovery/undo.ts';
@@ -37,8 +38,13 @@ import {
   readCurrent,
   storedDefinition,
 } from './internal/restored-app.ts';
-import { createNotInTrashError, findRemoval, type RemovalChoice, repeatsRestore } from './internal/select-removal.ts';
-import { assignVolumes, type Removal, replacementTime } from './removals.ts';
+import {
+  createNotInTrashError,
+  findRemoval,
+  findRepeatedRestore,
+  type RemovalChoice,
+} from './internal/select-removal.ts';
+import { assignVolumes, hasSwappedData, type Removal, replacementTime } from './removals.ts';
 
 interface RestoreRun extends Session {
   trash: ClusterTrash;
@@ -51,27 +57,30 @@ interface RestoreRun extends Session {
 const keptForHintMs = 24 * 3_600_000;
 
 /**
- * Takes the cluster's lock and then the app's, so the caller must hold neither.
+ * Takes the cluster's lock and then the app's, so the caller must hold neither. Both are released before the wait for
+ * the app, so that an app that never gets healthy doesn't block other commands.
  * @throws DevclusterError that says what became of the data, and how to go on
  */
-export function restoreRemoval(
+export async function restoreRemoval(
   context: OperationContext,
   destination: ClusterDestination,
   choice: RemovalChoice,
   options: SessionOptions,
 ): Promise<JournalRemoval> {
   const command = verbatim('devcluster trash restore');
-  return withLockedSession(context, destination, { command, options }, async (session) => {
-    const earlier = await finishEarlierCommand(session);
+  const restored = await withLockedSession(context, destination, { command, options }, async (session) => {
+    await finishEarlierCommand(session);
     return withAppLock(context, destination, { ...options, id: choice.target, command }, async () => {
       const trash = await readSettledTrash(session, choice);
-      if (earlier && repeatsRestore(earlier.journal, trash.removals, choice))
-        return awaitApp(session, earlier.journal.removal);
+      const repeated = findRepeatedRestore(session.swappedJournal.read(), trash, choice);
+      if (repeated) return repeated;
       const removal = findRemoval(trash.removals, choice);
       if (!removal) throw createNotInTrashError(trash, choice);
-      return awaitApp(session, await replaceData({ ...session, trash, removal, target: choice.target }));
+      return replaceData({ ...session, trash, removal, target: choice.target });
     });
   });
+  await awaitApp(createSession(context, destination, options), restored);
+  return restored;
 }
 
 async function readSettledTrash({ context, destination }: Session, { app, id, target }: RemovalChoice) {
@@ -89,15 +98,16 @@ async function readSettledTrash({ context, destination }: Session, { app, id, ta
   return trash;
 }
 
-/** After an interruption the journal stays, so that repeating the command succeeds. */
-async function awaitApp(session: Session, restored: JournalRemoval): Promise<JournalRemoval> {
+/** After an interruption the swapped journal stays, so that repeating the command succeeds. */
+async function awaitApp(session: Session, { id, target }: JournalRemoval): Promise<void> {
+  const { context, swappedJournal } = session;
   try {
-    await waitUntilRunning(session, [restored.target]);
-    return restored;
+    await waitUntilRunning(session, [target]);
   } catch (error) {
     throw withOutcome(error, describeRestored([]));
   } finally {
-    if (!session.context.signal.aborted) session.journal.remove();
+    // Another restore may have replaced the file meanwhile.
+    if (!context.signal.aborted && swappedJournal.read()?.removal?.id === id) swappedJournal.remove();
   }
 }
 
@@ -125,37 +135,50 @@ async function warnOfEvictions({ context, destination: { cluster }, trash, remov
     context.progress.warn(warning);
 }
 
+/** Stores the fields in each of the removal's entries, and in the run's copies, from which later steps write them. */
+async function updateEntries(
+  { context, trash, removal }: RestoreRun,
+  toFields: (entry: TrashEntry) => Partial<TrashEntry>,
+): Promise<void> {
+  for (const located of removal.entries) {
+    const { node, ...entry } = Object.assign(located, toFields(located));
+    await putEntry(findNode(trash.nodes, node), entry, context.signal);
+  }
+}
+
 /** Checks the preconditions before the app is changed, and protects the data from eviction. */
-async function prepareRestore({ context, destination, trash, removal, target }: RestoreRun): Promise<JournalRemoval> {
+async function prepareRestore(run: RestoreRun): Promise<JournalRemoval> {
+  const { context, destination, trash, removal, target } = run;
   const { app, id, removedAt, entries, missing: missingCount } = removal;
   // If some volumes weren't found in the trash, any unreachable node may have them.
   const downNodes = unreachableNodes(trash).filter(
     (name) => missingCount > 0 || entries.some(({ node }) => node === name),
   );
   if (downNodes.length > 0) throw createNodesDownError(`The data of ${app}`, downNodes, formatNodesDownHint());
-  if (removal.isUnfinished && target !== app)
+  if (hasSwappedData(removal) && target !== app)
     throw new DevclusterError('conflict', 'VOLUMES_DIFFER', `A restore into ${app} is unfinished`, {
       hint: `${restoreCommand(app, id)} finishes it. Then remove ${app}, and run this command again.`,
     });
-  if (missingCount > 0 && !removal.isUnfinished)
+  if (missingCount > 0)
     context.progress.warn(`${missingCount} of the volumes of ${app} aren't in the trash; only the others are restored`);
   const current = await readCurrent(destination, target);
   const holders = current ? findHolders(target, trash.nodes, current) : [];
   const definition = current?.definition ?? storedDefinition(removal, target);
-  const keptUntil = Date.now() + keptForHintMs;
-  for (const { node, ...entry } of entries)
-    await putEntry(findNode(trash.nodes, node), { ...entry, keptUntil }, context.signal);
   const declaredNames = declaredVolumes(definition).flatMap(({ name, isOnRootDisk }) => (isOnRootDisk ? name : []));
   const lostName = entries
     .map(({ volume }) => parseVolume(volume)?.name ?? '')
     .find((name) => !declaredNames.includes(name));
-  if (lostName !== undefined && !findNewVolumeName(removal, definition))
-    throw new DevclusterError('conflict', 'VOLUMES_DIFFER', `${target} has no persistent volume '${lostName}'`, {
-      hint: adaptCommands`\`devcluster remove ${target}\` moves its present data to the trash; then ${restoreCommand(app, id, target)} restores the earlier definition too. The trash keeps that for at least a day.`,
-    });
   // Marathon chooses which stopped instances it starts, so all of them have to run.
   const counts = entries.map(({ restore }) => restore?.instances ?? 0);
   const instances = Math.max(instancesIn(removal), current?.instances ?? 0, holders.length, ...counts);
+  const fits = lostName === undefined || findNewVolumeName(removal, definition) !== undefined;
+  // A failure may leave the app on empty volumes. The mark then says that its real data is this removal.
+  const mark = fits && target === app ? { startedAt: 0, instances } : undefined;
+  await updateEntries(run, ({ restore }) => ({ keptUntil: Date.now() + keptForHintMs, restore: restore ?? mark }));
+  if (!fits)
+    throw new DevclusterError('conflict', 'VOLUMES_DIFFER', `${target} has no persistent volume '${lostName}'`, {
+      hint: adaptCommands`\`devcluster remove ${target}\` moves its present data to the trash; then ${restoreCommand(app, id, target)} restores the earlier definition too. The trash keeps that for at least a day.`,
+    });
   return { app, id, removedAt, target, volumes: new Set(entries.map((entry) => entry.id)).size, instances };
 }
 
@@ -208,8 +231,8 @@ async function moveEntries(
   const arrived = new Set(removal.entries.map(({ id, node }) => `${id} ${node}`));
   await runStep(progress, `move the data to ${nodeNames}`, async () => {
     for (const { entry, from, to } of strays) {
-      const [source, kept] = [findNode(trash.nodes, from), { ...entry, keptUntil: Date.now() + keptForHintMs }];
-      if (!arrived.has(`${entry.id} ${to}`)) await copyEntry(source, findNode(trash.nodes, to), kept, signal);
+      const source = findNode(trash.nodes, from);
+      if (!arrived.has(`${entry.id} ${to}`)) await copyEntry(source, findNode(trash.nodes, to), entry, signal);
       arrived.add(`${entry.id} ${to}`);
       await removeEntry(source, entry.id, signal);
     }

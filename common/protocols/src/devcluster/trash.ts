@@ -45,11 +45,12 @@ export interface TrashEntry extends Partial<RemovalNote> {
   isFromFailedStart?: boolean | undefined;
   /** Whether a restore created the volume, so that it only has what the app wrote before it got its data. */
   isPlaceholder?: boolean | undefined;
-  /** Set from just before the swaps of a restore until all are done. Such an entry is never evicted. */
+  /** Set by a restore before it swaps the entry, until all its swaps are done. Such an entry is never evicted. */
   restore?: RestoreMark | undefined;
 }
 
 export interface RestoreMark {
+  /** The time under which the swaps move the replaced data to the trash. It is 0 until they begin. */
   startedAt: number;
   /** How many instances run after the restore. */
   instances: number;

@@ -1,9 +1,9 @@
 // Swaps the data of a restore into the volumes, from where it is staged or from the trash, and deletes what is left.
 
-import { findVolumeOwner } from '#protocols/marathon/persistence-id';
+import { adaptCommands } from '#support/command-lines';
 import { putEntry, readTrashes, removeMark, swapEntry } from '../../../cluster/data/trash.ts';
 import { discardStagedData, swapStagedData } from '../../../cluster/data/volumes.ts';
-import type { Journal, JournalSwap } from '../../../cluster/state/snapshot-journal.ts';
+import type { Journal, JournalApp, JournalSwap } from '../../../cluster/state/snapshot-journal.ts';
 import { assertNoneUnavailable, findNode } from '../../volumes/nodes.ts';
 import { restoreCommand } from '../restore-command.ts';
 import { fetchNodes, type Session } from '../session.ts';
@@ -57,29 +57,36 @@ export async function swapEntries(session: Session, journal: Journal, swap: Jour
       stopped.map(({ app }) => app.id),
       nodes,
     );
-  // The entries are deleted after the last swap, so a repetition may not find them all.
   const moves = swap.volumes.flatMap((each) => {
     const agent = findNode(nodes, each.node);
     const entry = agent?.entries.find(({ id }) => id === each.entry);
     return entry ? { ...each, agent, entry } : [];
   });
   const pending = moves.filter(({ entry }) => entry.restore?.into === undefined);
+  const [{ id: app, instances }] = journal.apps as [JournalApp];
+  const restore = { startedAt: swap.replacedAt, instances };
+  // The marks are completed even if no swap can follow, since a part of them would split the removal between two apps.
+  for (const { agent, entry, volume } of pending)
+    if (agent.state === 'ready' && entry.restore?.startedAt !== restore.startedAt)
+      await putEntry(agent, { ...entry, volume, restore }, signal);
+  const isSwapped = session.swappedJournal.read()?.swap?.replacedAt === swap.replacedAt;
+  const isLost = !isSwapped && moves.length < swap.volumes.length;
   const [writer] = stopped;
-  if (writer && pending.every(({ agent, volume }) => agent.volumes.includes(volume))) {
-    const restore = { startedAt: swap.replacedAt, instances: writer.instances };
-    const note = { removedAt: swap.replacedAt, volumes: swap.volumes.length, definition: writer.app.definition };
-    for (const { agent, entry, volume } of pending)
-      if (entry.restore?.startedAt !== restore.startedAt) await putEntry(agent, { ...entry, volume, restore }, signal);
-    for (const { agent, entry, volume, isPlaceholder } of pending)
-      await swapEntry(agent, entry.id, { volume, replaced: { ...note, isPlaceholder } }, timeoutMs, signal);
-  } else if (pending[0]) {
-    const { app, entry } = pending[0];
-    const command = restoreCommand(findVolumeOwner(entry.volume), undefined, app);
+  if (isLost || pending.some(({ agent, volume }) => !writer || !agent.volumes.includes(volume))) {
+    const cause = isLost ? `Data for ${app} has left the trash` : `${app} was changed`;
+    const advice =
+      moves.length > 0
+        ? `Run ${restoreCommand(app)}.`
+        : adaptCommands`\`devcluster scale ${app} ${String(instances)}\` starts it as it is.`;
     context.progress.warn(
-      `${app} was changed during an unfinished restore, so it may have only a part of the data. Run ${command}.`,
+      `${cause} during an unfinished restore, so the app may have only a part of the data. ${advice}`,
     );
     return [];
   }
+  const note = { removedAt: swap.replacedAt, volumes: swap.volumes.length, definition: writer?.app.definition };
+  for (const { agent, entry, volume, isPlaceholder } of pending)
+    await swapEntry(agent, entry.id, { volume, replaced: { ...note, isPlaceholder } }, timeoutMs, signal);
+  if (!isSwapped) session.swappedJournal.write(journal);
   for (const { agent, entry } of moves) await removeMark(agent, entry.id, signal);
   return stopped;
 }

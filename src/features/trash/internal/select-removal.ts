@@ -15,25 +15,34 @@ export interface RemovalChoice {
   id: string | undefined;
   /** The app that gets the data, which is another one after a rename. */
   target: string;
+  /** Whether `id` may name a removal whose volumes are empty. */
+  allowsEmpty?: boolean;
 }
 
-export function findRemoval(removals: readonly Removal[], { app, id, target }: RemovalChoice): Removal | undefined {
+export function findRemoval(removals: readonly Removal[], choice: RemovalChoice): Removal | undefined {
+  const { app, id, target, allowsEmpty } = choice;
   if (id === undefined) return defaultRemoval(removals, app, target);
-  return removals.find((each) => each.app === app && each.id === id);
+  return removals.find((each) => each.app === app && each.id === id && (allowsEmpty || hasData(each)));
 }
 
-/** Whether the journal is that of the same restore, whose data is now in the volumes. */
-export function repeatsRestore(
-  journal: Journal,
-  removals: readonly Removal[],
+/**
+ * Returns the restore that the choice repeats, if its data is still in the volumes.
+ * @param swapped the journal of the last restore that has swapped all its data
+ */
+export function findRepeatedRestore(
+  swapped: Journal | undefined,
+  { removals, nodes }: ClusterTrash,
   choice: RemovalChoice,
-): journal is Journal & { removal: JournalRemoval } {
+): JournalRemoval | undefined {
   const { app, id, target } = choice;
-  const { removal, swap } = journal;
-  if (removal?.app !== app || removal.target !== target || (id ?? removal.id) !== removal.id) return false;
-  if (!(swap || removal.isRestored) || removals.some((each) => each.app === target && each.isUnfinished)) return false;
-  // The app may have been removed again since, or changed before any data was swapped.
-  return (findRemoval(removals, choice)?.removedAt ?? 0) < removal.removedAt;
+  const { removal, swap } = swapped ?? {};
+  if (!removal || !swap) return undefined;
+  const isSame = [removal.app, target].includes(app) && removal.target === target && (id ?? removal.id) === removal.id;
+  const isInPlace =
+    swap.volumes.every(({ volume }) => nodes.some((node) => node.volumes.includes(volume))) &&
+    !removals.some((each) => each.app === target && (each.isUnfinished || each.removedAt > swap.replacedAt));
+  const hasNewerRemoval = (findRemoval(removals, choice)?.removedAt ?? 0) >= removal.removedAt;
+  return isSame && isInPlace && !hasNewerRemoval ? removal : undefined;
 }
 
 export function createNotInTrashError(trash: ClusterTrash, { app, id, target }: RemovalChoice): DevclusterError {

@@ -158,13 +158,13 @@ export function swapVolumeData(
 export function replaceVolumeData(trash: Trash, volume: Resource, folder: string, note: RemovalNote): void {
   vacateVolume(trash, volume, note);
   moveFolder(folder, getPersistentVolumePath(trash.workDir, volume) ?? '');
-  schedulePass(trash, passDelayMs);
 }
 
 /** Makes room for other data in a volume. */
 function vacateVolume(trash: Trash, volume: Resource, note: RemovalNote): void {
   renewContentId(trash.workDir, volume.disk?.persistence?.id ?? '');
   if (existsSync(getPersistentVolumePath(trash.workDir, volume) ?? '')) moveToTrash(trash, volume, 'replaced', note);
+  schedulePass(trash, passDelayMs);
 }
 
 /** Only root may move a read-only folder to another parent. */

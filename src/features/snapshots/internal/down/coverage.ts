@@ -16,7 +16,7 @@ import {
 import { readDataLabel } from '../../../catalog/data-info.ts';
 import { describeUncovered, type UncoveredData } from '../../../recovery/inventory.ts';
 import { listDataOfRemovedNodes } from '../../../recovery/stray-volumes.ts';
-import { hasData, type Removal, removalsOf } from '../../../trash/removals.ts';
+import { hasData, hasSwappedData, type Removal, removalsOf } from '../../../trash/removals.ts';
 import type { AppToCopy } from '../copy-apps.ts';
 
 /** What Marathon knows of the volumes. It is more recent than the journal of a node that is down. */
@@ -124,8 +124,11 @@ function groupIntoInstances(id: string, volumes: readonly AppVolume[]): Coverage
   };
 }
 
-function isCopyable({ isUnfinished, entries }: Removal): boolean {
-  return !isUnfinished && entries.every(({ volume }) => parseVolume(volume));
+/** An interrupted restore may have moved a part of the data into a volume, or to another node. */
+function isCopyable(removal: Removal): boolean {
+  const { entries } = removal;
+  const isScattered = entries.some((a) => entries.some((b) => a.instance === b.instance && a.node !== b.node));
+  return !hasSwappedData(removal) && !isScattered && entries.every(({ volume }) => parseVolume(volume));
 }
 
 function describeUnknownData({ node, volumes, trash }: NodeData): string[] {

@@ -24,10 +24,19 @@ const listInstances = ({ apps }: Coverage) =>
 it.each<[string, StoredVolume[], TrashEntry[]]>([
   ["the volume 'data' of /db, which is on a path or mount disk", [createVolume(idOf(1), { isOnRootDisk: false })], []],
   ["the volume 'kafka-0' of a framework other than Marathon", [createVolume('kafka-0')], []],
-  ['the trash with the data of /old', [], [createEntry('/old', { restore: { startedAt: 1, instances: 1 } })]],
+  [
+    'the trash with the data of /old',
+    [],
+    [createEntry('/old', { restore: { startedAt: 1, instances: 1, into: 'v' } })],
+  ],
   ['the trash with the data of kafka-0', [], [createEntry('/old', { volume: 'kafka-0' })]],
 ])('names as a gap %s', (gap, volumes, trash) => {
   expect(assess(volumes, trash).problems).toEqual([`Snapshots can't cover ${gap}`]);
+});
+
+it('covers a removal that a restore has only marked', () => {
+  const marked = createEntry('/old', { restore: { startedAt: 0, instances: 1 } });
+  expect(assess([], [marked])).toMatchObject({ problems: [], removals: [{ app: '/old' }] });
 });
 
 it('ignores an empty volume that no snapshot could hold', () => {

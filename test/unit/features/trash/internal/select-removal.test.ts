@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { notInTrashHint } from '../../../../../src/features/trash/internal/select-removal.ts';
+import { findRemoval, notInTrashHint } from '../../../../../src/features/trash/internal/select-removal.ts';
 import type { Removal } from '../../../../../src/features/trash/removals.ts';
 
 it('`trash restore` suggests the catalog entry of that name if the trash has it', () => {
@@ -7,6 +7,13 @@ it('`trash restore` suggests the catalog entry of that name if the trash has it'
   expect(notInTrashHint(removals, '/postgres')).toBe('Did you mean `devcluster trash restore /catalog/postgres`?');
   expect(notInTrashHint(removals, '/redis')).toBe('`devcluster trash` lists what it has.');
   expect(notInTrashHint(removals, '/catalog/postgres')).toContain('choose with --id');
+});
+
+it('finds an empty removal by its id only for a rollback', () => {
+  const removals = [{ id: 'empty', app: '/db', bytes: 0, missing: 0 } as Removal];
+  const choice = { app: '/db', id: 'empty', target: '/db' };
+  expect(findRemoval(removals, choice)).toBeUndefined();
+  expect(findRemoval(removals, { ...choice, allowsEmpty: true })).toBe(removals[0]);
 });
 
 it("doesn't suggest a volume that a restore has created", () => {
