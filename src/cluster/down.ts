@@ -6,7 +6,7 @@ import { removeAbandonedTickets } from '#support/files/lock';
 import { removeTree } from '#support/files/remove-tree';
 import { runSteps } from '#support/steps/run-steps';
 import { type ClusterContext, connectToCluster } from './context.ts';
-import { assertInCurrentDaemon, type DaemonMismatch } from './daemon/mismatch.ts';
+import { assertInCurrentDaemon, type DaemonMismatch, findDaemonMismatch } from './daemon/mismatch.ts';
 import { findOtherJobError } from './daemon/other-job.ts';
 import { uninstallResolver } from './dns/system-resolver.ts';
 import { withClusterLock } from './state/lock.ts';
@@ -76,13 +76,18 @@ async function removeLockedCluster(context: ClusterContext, name: string, option
   return record?.phase !== 'kept';
 }
 
+/** Whether a killed `down` has saved the data that a removal would delete. Another Docker daemon may have other data. */
+export async function isSavedForRemoval(context: ClusterContext, record: ClusterRecord | undefined): Promise<boolean> {
+  return record?.isSavedForRemoval === true && !(await findDaemonMismatch(context, record));
+}
+
 /** Reads a cluster's record, after finishing a removal that was killed once its data was saved. The caller holds the lock. */
 export async function readRecordAfterRemoval(
   context: ClusterContext,
   name: string,
 ): Promise<ClusterRecord | undefined> {
   const record = await context.records.read(name);
-  if (!record?.isSavedForRemoval) return record;
+  if (!(await isSavedForRemoval(context, record))) return record;
   await removeLockedCluster(context, name, { keepData: false, wait: false });
   return undefined;
 }

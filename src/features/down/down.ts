@@ -9,7 +9,7 @@ import { listAgents } from '../../cluster/data/agents/choose.ts';
 import { readDataToDelete } from '../../cluster/data/inventory.ts';
 import { mayGetFiles, mayHaveData, mayHaveFiles } from '../../cluster/data/stored-data.ts';
 import { mayHaveUnrecordedData } from '../../cluster/data/unrecorded-data.ts';
-import { down } from '../../cluster/down.ts';
+import { down, isSavedForRemoval } from '../../cluster/down.ts';
 import { findOwnerFolder } from '../../cluster/state/checkouts.ts';
 import { assertOwnStateFolder, type ClusterRecord, isPlanned } from '../../cluster/state/record.ts';
 import { awaitOnInterrupt, type OperationContext } from '../context.ts';
@@ -112,7 +112,10 @@ async function rescue(
         configFolders: record?.configFolders,
         snapshot,
       });
-    if (record && outcome.saved) await clusters.records.write({ ...record, phase: 'kept', isSavedForRemoval: true });
+    if (record && outcome.saved) {
+      const dockerDaemon = (await clusters.runtime(record.runtime)).daemons?.current;
+      await clusters.records.write({ ...record, dockerDaemon, phase: 'kept', isSavedForRemoval: true });
+    }
     return { ...outcome, keptSecrets };
   } catch (cause) {
     const { signal } = context;
@@ -130,7 +133,7 @@ async function saveVolumes(
   record: ClusterRecord | undefined,
 ): Promise<Pick<Partial<Removal>, 'saved' | 'isDataKept'>> {
   // An earlier `down` was killed during the deletion, so only its snapshot is whole.
-  if (record?.isSavedForRemoval) return {};
+  if (await isSavedForRemoval(clusters, record)) return {};
   if (!isPlanned(record)) {
     if (await mayHaveUnrecordedData(clusters, name)) throw new Error('Its record is missing or damaged');
     return {};

@@ -45,7 +45,8 @@ async function findSnapshot({ env }: OperationContext, { name, worktreeOf }: Clu
  */
 export async function finishHandover({ records, env }: ClusterContext, { name, id }: ClusterRecord): Promise<void> {
   const remove = async () => {
-    if ((await records.read(name))?.id === id) await openHandover(env, name).remove();
+    const record = await records.read(name);
+    if (record?.id === id && !record.isSavedForRemoval) await openHandover(env, name).remove();
   };
   const lock = { command: verbatim('devcluster up'), wait: false };
   await withClusterLock(records.paths, name, lock, remove).catch(publishIgnoredError);

@@ -172,8 +172,8 @@ async function prepareRestore(run: RestoreRun): Promise<JournalRemoval> {
   const counts = entries.map(({ restore }) => restore?.instances ?? 0);
   const instances = Math.max(instancesIn(removal), current?.instances ?? 0, holders.length, ...counts);
   const fits = lostName === undefined || findNewVolumeName(removal, definition) !== undefined;
-  // A failure may leave the app on empty volumes. The mark then says that its real data is this removal.
-  const mark = fits && target === app ? { startedAt: 0, instances } : undefined;
+  // A failure may leave a new app on empty volumes. The mark then says that its real data is this removal.
+  const mark = fits && target === app && holders.length === 0 ? { startedAt: 0, instances } : undefined;
   await updateEntries(run, ({ restore }) => ({ keptUntil: Date.now() + keptForHintMs, restore: restore ?? mark }));
   if (!fits)
     throw new DevclusterError('conflict', 'VOLUMES_DIFFER', `${target} has no persistent volume '${lostName}'`, {

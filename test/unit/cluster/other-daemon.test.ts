@@ -213,3 +213,9 @@ it("doesn't take a stopped daemon behind a link for another one", async () => {
   const { error } = JSON.parse((await run('down --json')).stdout);
   expect(error).toMatchObject({ code: 'NO_DOCKER', message: expect.not.stringContaining('another') });
 });
+
+it("doesn't take the current daemon's volumes for those that a killed `down` has saved in another", async () => {
+  const { run, file } = await switchDaemons('gone', dataIn('b'), { phase: 'kept', isSavedForRemoval: true });
+  // These daemons serve no files, so the save that `down` attempts fails.
+  expect([(await run('down')).stderr, existsSync(file)]).toEqual([expect.stringContaining("can't be saved"), true]);
+});

@@ -259,9 +259,10 @@ describe('secrets', () => {
     expect(await listKept()).toContain('db/key');
   });
 
-  it('outlive an `up` that ends after their cluster was removed', async () => {
+  it.each([false, true])('outlive an `up` that ends after a `down` (which was killed: %s)', async (isKilled) => {
     const { run, listKept, context, cluster } = await setUpSecrets();
     await run('down');
+    if (isKilled) await createRecordStore(context.env).write({ ...cluster.record, isSavedForRemoval: true });
     await finishHandover(createClusterContext(context), cluster.record);
     expect(await listKept()).toContain('db/key');
   });
