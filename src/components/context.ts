@@ -2,7 +2,7 @@
 import { posix } from 'node:path';
 import { type Component, componentTable, type PortName, portsOf, portTable } from '#protocols/devcluster/components';
 import { encodeServerSettings } from '#protocols/devcluster/server-settings';
-import type { OwnVolumeSettings } from '#protocols/docker/own-volumes';
+import type { OwnVolumeSettings } from '#protocols/docker/own-volume-settings';
 import { tagOf } from '#support/text/image-name';
 import { listEnabledComponents } from '../config/enabled-components.ts';
 import type { ClusterConfig, Engine, NodeConfig, RuntimeKind } from '../config/types.ts';

@@ -1,4 +1,4 @@
-import type { OwnVolumeSettings } from '../docker/own-volumes.ts';
+import type { OwnVolumeSettings } from '../docker/own-volume-settings.ts';
 import type { Budgets } from './budgets.ts';
 import type { ExtraNames } from './extra-names.ts';
 

@@ -4,7 +4,7 @@
  *
  * Commands reach its unix socket through Docker's `exec`, so only those who control the engine can read the data.
  */
-import type { OwnVolumeSettings } from '../docker/own-volumes.ts';
+import type { OwnVolumeSettings } from '../docker/own-volume-settings.ts';
 
 export const sidecarSocket = '/run/devcluster/sidecar.sock';
 

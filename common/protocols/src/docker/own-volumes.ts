@@ -5,13 +5,8 @@
  */
 import { dockerLabels } from '../devcluster/docker-labels.ts';
 import { callEngine, type EngineConnection, ignoreNotFound } from './engine.ts';
+import type { OwnVolumeSettings } from './own-volume-settings.ts';
 import type { Mount } from './request.ts';
-
-export interface OwnVolumeSettings {
-  cluster: string;
-  /** The node's volume, whose label has the folder of the cluster's record. */
-  nodeVolume: string;
-}
 
 /** The fields of a container's `HostConfig` that name volumes. The docker command sends null for an empty list. */
 export interface VolumeFields {

@@ -13,7 +13,8 @@ import {
   streamFromEngine,
 } from '#protocols/docker/engine';
 import { type ContainerProcesses, psArguments } from '#protocols/docker/network';
-import { type OwnVolumeSettings, useOwnVolumes } from '#protocols/docker/own-volumes';
+import type { OwnVolumeSettings } from '#protocols/docker/own-volume-settings';
+import { useOwnVolumes } from '#protocols/docker/own-volumes';
 import type { ContainerRequest, HostConfig } from '#protocols/docker/request';
 import { splitImageName } from '#support/text/image-name';
 import { parseJsonLines } from '#support/text/json-lines';

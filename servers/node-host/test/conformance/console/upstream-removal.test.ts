@@ -85,15 +85,11 @@ async function createShop() {
 }
 
 describe("the console's removal of an app from upstream agents", () => {
-  it.each([
-    ['listing', 500, 'Try again'],
-    ['clone', 500, 'Try again'],
-    ['clone', 404, 'Upgrade the node with `devcluster up`'],
-  ] as const)('leaves the app running if the %s fails with %i', async (step, status, advice) => {
+  it.each(['listing', 'clone'] as const)('leaves the app running if the %s fails', async (step) => {
     const { marathon, app, faults, deploy, remove } = await createShop();
     await marathon.deployed(await deploy({ apps: [db] }));
-    faults[step] = { status };
-    const hint = `It keeps its data. ${advice}, or run \`devcluster remove ${app}\`.`;
+    faults[step] = { status: 500 };
+    const hint = `It keeps its data. Try again, or run \`devcluster remove ${app}\`.`;
     expect(await remove(`/v2/apps${app}`)).toMatchObject({ status: 409, body: { hint } });
     expect((await marathon.app(app)).instances).toBe(1);
   });

@@ -1,0 +1,7 @@
+// The library's declarations reach this type, so this file must import nothing that needs the types of Node.js.
+
+export interface OwnVolumeSettings {
+  cluster: string;
+  /** The node's volume, whose label has the folder of the cluster's record. */
+  nodeVolume: string;
+}
