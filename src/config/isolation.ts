@@ -14,6 +14,11 @@ export function isIsolated(config: WithNetwork): boolean {
   return readAllowedHosts(config) !== undefined;
 }
 
+/** Returns the configuration as a cluster in Docker gets it, for which a missing key is an empty list. */
+export function withDefaultIsolation<Config extends WithNetwork>(config: Config): Config {
+  return { ...config, network: { ...config.network, allowed: config.network.allowed ?? [] } };
+}
+
 /** A configuration without the key keeps the list of the existing cluster, so that nothing opens a cluster by omission. */
 export function inheritAllowedHosts(config: ClusterConfig, existing: WithNetwork | undefined): ClusterConfig {
   const allowed = config.network.allowed ?? (existing && readAllowedHosts(existing));
