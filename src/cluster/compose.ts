@@ -1,7 +1,7 @@
 import { adaptCommands } from '#support/command-lines';
 import { newMarathonPrincipal } from '../components/marathon.ts';
 import { resolveEngine } from '../config/defaults.ts';
-import { createIsolationError, inheritAllowedHosts, isIsolated } from '../config/isolation.ts';
+import { createIsolationError } from '../config/isolation.ts';
 import type { ClusterConfig } from '../config/types.ts';
 import type { ComposeProject } from '../runtime/docker/compose.ts';
 import { composeCluster, previewAllocation } from '../runtime/docker/compose-inputs.ts';
@@ -32,7 +32,7 @@ export async function buildComposeProject(
   { configFolder, replacedText = '' }: ComposeOptions = {},
 ): Promise<ComposeProject> {
   const record = await context.records.read(config.name);
-  if (isIsolated(inheritAllowedHosts(config, record?.config)))
+  if (config.network.allowed !== 'all')
     throw createIsolationError(
       "Compose wouldn't check that the router works before it starts the nodes",
       adaptCommands('Start the cluster with `devcluster up`'),

@@ -2,9 +2,10 @@
 import { DevclusterError } from '#support/errors';
 import { isOpenPipe } from '#support/files/text-file';
 import { fallBackTo } from '#support/ignored-errors';
+import type { Variables } from '#support/processes/variables';
 import { valueAt } from '#support/values/value-at';
 import { readNamedFile } from '../config/find.ts';
-import { describeIsolationDifference } from '../config/isolation.ts';
+import { describeIsolationDifference, isOpenedByVariable } from '../config/isolation.ts';
 import type { ClusterRecord } from './state/record.ts';
 
 interface ConfigText {
@@ -18,19 +19,35 @@ interface ConfigText {
  * @throws DevclusterError ISOLATION_DIFFERS
  */
 export async function assertListIsInForce(
-  { name, plan }: ClusterRecord,
+  { name, plan, runtime, config }: ClusterRecord,
   file: ConfigText | undefined,
   upCommand: string,
+  env: Variables,
 ): Promise<void> {
-  if (!plan || !file?.text.includes('allowed')) return;
-  const { readYaml } = await import('../config/yaml.ts');
-  const configured = valueAt(readYaml(file.text).asSpelled, ['network', 'allowed']);
+  if (!plan || isOpenedByVariable(env)) return;
+  const configured = await readConfiguredList(file);
+  // Every `up` in Docker records a list or `all`, so this cluster has been open since before isolation was the default.
+  if (configured === undefined && runtime === 'docker' && config.network.allowed === undefined)
+    throw new DevclusterError(
+      'conflict',
+      'ISOLATION_DIFFERS',
+      `'${name}' isn't isolated yet, so its apps can reach production`,
+      {
+        hint: `Run \`${upCommand}\` first, which isolates it with its data. To keep it open, set \`network.allowed: all\` in devcluster.yml.`,
+      },
+    );
   const difference = describeIsolationDifference(configured, plan.router?.allowed);
-  if (!difference) return;
+  if (!file || !difference) return;
   const message = `'${name}' lacks a change of network.allowed: ${file.path} ${difference}`;
   throw new DevclusterError('conflict', 'ISOLATION_DIFFERS', message, {
     hint: `Run \`${upCommand}\` first, which applies it.`,
   });
+}
+
+async function readConfiguredList(file: ConfigText | undefined): Promise<unknown> {
+  if (!file?.text.includes('allowed')) return undefined;
+  const { readYaml } = await import('../config/yaml.ts');
+  return valueAt(readYaml(file.text).asSpelled, ['network', 'allowed']);
 }
 
 /** Reads the file that the cluster has got its settings from. @returns undefined if there is none, or it is unreadable */

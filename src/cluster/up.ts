@@ -22,7 +22,7 @@ import { assertOwnStateFolder, type PlannedRecord } from './state/record.ts';
 import { allocateAddresses } from './up/allocate.ts';
 import { loadAuthority, saveAuthority } from './up/authority.ts';
 import { describeIgnoredDnsSettings } from './up/dns-settings.ts';
-import { withFallbackHint } from './up/docker-fallback.ts';
+import { prepareFallback, withFallbackHint } from './up/docker-fallback.ts';
 import { describeListChange } from './up/isolation.ts';
 import { describeListedProxy } from './up/listed-proxy.ts';
 import { describeMovedAgentFolder } from './up/moved-agent-folder.ts';
@@ -70,21 +70,26 @@ export async function up(context: ClusterContext, options: UpOptions): Promise<U
   const { records, signal } = context;
   await assertOwnStateFolder(records.paths);
   const lock = { command: verbatim('devcluster up'), wait: options.wait, signal };
-  return withClusterLock(records.paths, options.loaded.config.name, lock, async () => {
-    trace('lock held');
-    const run = await prepareRun(context, options);
-    try {
-      signal.throwIfAborted();
-      return await planAndStart(run);
-    } catch (error) {
-      // A job that has taken the cluster's name in the meantime has also removed this one's containers.
-      const conflict = signal.aborted
-        ? undefined
-        : await findOtherJobError(context, run.record).catch(fallBackTo(undefined));
-      await cleanUpAfterFailure(context, run.record, options);
-      throw conflict ?? withFallbackHint(error, run);
-    }
-  });
+  return withClusterLock(records.paths, options.loaded.config.name, lock, () => upLocked(context, options));
+}
+
+async function upLocked(context: ClusterContext, options: UpOptions): Promise<UpResult> {
+  const { signal } = context;
+  trace('lock held');
+  const run = await prepareRun(context, options);
+  try {
+    signal.throwIfAborted();
+    return await planAndStart(run);
+  } catch (error) {
+    // A job that has taken the cluster's name in the meantime has also removed this one's containers.
+    const conflict = signal.aborted
+      ? undefined
+      : await findOtherJobError(context, run.record).catch(fallBackTo(undefined));
+    const withoutDocker = conflict || signal.aborted ? undefined : await prepareFallback(run, error);
+    if (withoutDocker) return upLocked(withoutDocker, options);
+    await cleanUpAfterFailure(context, run.record, options);
+    throw conflict ?? withFallbackHint(error, run);
+  }
 }
 
 async function planAndStart(run: UpRun): Promise<UpResult> {

@@ -1,6 +1,8 @@
-// What the setting `network.allowed` means for a cluster.
+// What the setting `network.allowed` means for a cluster. In Docker, a missing key is an empty list, and `all` opens the
+// cluster. Local processes have the user's own network.
 import { parseAllowedHost } from '#protocols/devcluster/allowed-hosts';
 import { DevclusterError } from '#support/errors';
+import type { Variables } from '#support/processes/variables';
 import type { ClusterConfig } from './types.ts';
 
 type WithNetwork = { network: Pick<ClusterConfig['network'], 'allowed'> };
@@ -19,10 +21,12 @@ export function withDefaultIsolation<Config extends WithNetwork>(config: Config)
   return { ...config, network: { ...config.network, allowed: config.network.allowed ?? [] } };
 }
 
-/** A configuration without the key keeps the list of the existing cluster, so that nothing opens a cluster by omission. */
-export function inheritAllowedHosts(config: ClusterConfig, existing: WithNetwork | undefined): ClusterConfig {
-  const allowed = config.network.allowed ?? (existing && readAllowedHosts(existing));
-  return allowed === undefined ? config : { ...config, network: { ...config.network, allowed } };
+/** Whether DEVCLUSTER_ALLOWED opens the cluster. @throws DevclusterError usage for another value than `all` */
+export function isOpenedByVariable({ DEVCLUSTER_ALLOWED: value }: Variables): boolean {
+  if (!value || value === 'all') return value === 'all';
+  throw new DevclusterError('usage', 'CONFIG_INVALID', "DEVCLUSTER_ALLOWED: must be 'all'", {
+    hint: 'List single hosts under `network.allowed` in devcluster.yml.',
+  });
 }
 
 /**
@@ -66,6 +70,8 @@ export function createIsolationError(cause: string, remedy: string): DevclusterE
 
 /** A sentence names at most this many entries. */
 const maxNamedEntries = 5;
+
+export const unisolatedNote = 'Not isolated: local processes reach everything that this machine reaches.';
 
 /** Says in a sentence what the apps of an isolated cluster reach. */
 export function describeIsolation(allowed: readonly string[]): string {

@@ -4,11 +4,12 @@ import { ownUserName } from '#support/processes/user';
 import { applyDefaults } from './defaults.ts';
 import type { ConfigFile } from './file.ts';
 import { findConfigFile, readNamedFile } from './find.ts';
+import { isOpenedByVariable } from './isolation.ts';
 import { clusterNamePattern, clusterNameRule, defaultClusterName } from './names.ts';
 import { applyOverrides, type Override, overridesFromEnv } from './overrides.ts';
 import { checkRules, maxValidationErrors } from './rules.ts';
 import { type Location, locateProject, type Scope } from './scope.ts';
-import { type SettingPath, settingRows, settings } from './settings.ts';
+import { type SettingPath, settingRows, settings, withSetting } from './settings.ts';
 import type { ClusterConfig, RawConfig } from './types.ts';
 import { nameWorktreeCluster, omitExclusiveSettings } from './worktrees.ts';
 
@@ -35,6 +36,10 @@ export interface LoadedConfig {
   givenTimeout?: number | undefined;
   /** Whether this command was given `--runtime docker`. */
   isDockerOnCommandLine?: boolean;
+  /** Whether `network.allowed` is `all` only because of DEVCLUSTER_ALLOWED. */
+  isOpenedByVariable?: boolean;
+  /** Is set for a test that names no file. Without a `runtime`, it gets Docker only if it needs that. */
+  prefersProcesses?: boolean;
   /** A warning that names the file's per-node settings that are lost because a variable or a flag replaces `nodes`. */
   warning?: string | undefined;
   /** The configuration of a temporary cluster has none. */
@@ -71,8 +76,10 @@ export async function loadConfig(sources: ConfigSources, withoutFile: RawConfig 
     }
   if (messages.length > 0) throw createInvalidConfigError(messages, file?.path);
   const scope = createScope(sources, locate(sources, file?.path), file?.raw ?? withoutFile);
+  const isOpened = isOpenedByVariable(sources.env);
   return {
-    ...completeConfig(raw, scope),
+    ...completeConfig(isOpened ? withSetting(raw, 'network.allowed', 'all') : raw, scope),
+    ...(isOpened && { isOpenedByVariable: true }),
     scope,
     file: file?.path,
     overrides: pickKeptOverrides(raw, overridden),

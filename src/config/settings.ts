@@ -222,7 +222,7 @@ export const settings = {
   'network.allowed': {
     kind: 'structure',
     description:
-      "Isolates the cluster: tasks reach only the cluster, Docker's machine, and these names, patterns, addresses and subnets, each with an optional port. It needs Docker. A cluster keeps its list if you remove the key, until you set it to `all`",
+      "In Docker, tasks reach only the cluster, Docker's machine, and these names, patterns, addresses and subnets, each with an optional port. A missing key is an empty list, and `all` opens the cluster. A list refuses local processes",
   },
   'network.credentials': {
     kind: 'boolean',

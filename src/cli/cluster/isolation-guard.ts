@@ -2,6 +2,7 @@
 import { adaptCommands } from '#support/command-lines';
 import { fallBackTo } from '#support/ignored-errors';
 import { formatShellLine } from '#support/processes/shell-quoting';
+import type { Variables } from '#support/processes/variables';
 import { assertListIsInForce, readRecordedFile } from '../../cluster/list-in-force.ts';
 import type { ClusterRecord } from '../../cluster/state/record.ts';
 import { findFile } from '../../config/load.ts';
@@ -22,13 +23,13 @@ export async function assertMayStartTasks(context: CommandContext): Promise<void
   const file = await findFile(configSources(context)).catch(fallBackTo('unreadable' as const));
   if (file === 'unreadable') return;
   await (file
-    ? assertListIsInForce(record, file, adaptCommands('devcluster up'))
-    : assertRecordedFileIsInForce(record));
+    ? assertListIsInForce(record, file, adaptCommands('devcluster up'), context.env)
+    : assertRecordedFileIsInForce(record, context.env));
 }
 
 /** Outside the project's folder, a plain `up` doesn't read the file, so the hint names it. */
-export async function assertRecordedFileIsInForce(record: ClusterRecord): Promise<void> {
+export async function assertRecordedFileIsInForce(record: ClusterRecord, env: Variables): Promise<void> {
   const file = await readRecordedFile(record);
-  if (file)
-    await assertListIsInForce(record, file, adaptCommands`devcluster up --config ${formatShellLine([file.path])}`);
+  const option = file ? ` --config ${formatShellLine([file.path])}` : '';
+  await assertListIsInForce(record, file, adaptCommands`devcluster up${option}`, env);
 }

@@ -5,6 +5,7 @@ import { folderContains } from '#support/files/links';
 import { isOpenPipe } from '#support/files/text-file';
 import { applyStoredOverrides } from '../../cluster/up/stored-overrides.ts';
 import { expandNodes } from '../../config/defaults.ts';
+import { withDefaultIsolation } from '../../config/isolation.ts';
 import { type ConfigSources, loadConfig, type ScopedConfig } from '../../config/load.ts';
 import { listChangedSettings, toRawConfig } from '../../config/recorded.ts';
 import type { CommandContext } from '../table/spec.ts';
@@ -43,7 +44,8 @@ export async function loadConfigOrRecorded(context: CommandContext, sources: Con
     const warning = `${file} is gone, so these settings return to their defaults: ${dropped.join(', ')}`;
     return dropped.length > 0 ? { ...loaded, warning } : loaded;
   }
-  await assertRecordedFileIsInForce(record);
+  // This `up` applies the default itself, but not a list that the file has got since.
+  await assertRecordedFileIsInForce({ ...record, config: withDefaultIsolation(record.config) }, context.env);
   context.progress.note(
     `Using the settings that '${record.name}' got from ${file}; its apps aren't deployed from here.`,
   );

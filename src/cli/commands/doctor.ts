@@ -3,7 +3,7 @@ import { exitCodes } from '#support/errors';
 import { findDaemonMismatch } from '../../cluster/daemon/mismatch.ts';
 import { runChecks } from '../../cluster/doctor/doctor.ts';
 import { selectRelevantChecks } from '../../cluster/doctor/relevance.ts';
-import { inheritAllowedHosts } from '../../config/isolation.ts';
+import { applyStoredOverrides } from '../../cluster/up/stored-overrides.ts';
 import { readConfiguration } from '../cluster/configuration.ts';
 import { openCluster, readRecordIfIntact, toClusterContext } from '../cluster/open-cluster.ts';
 import type { Context } from '../commands.ts';
@@ -20,7 +20,7 @@ export async function run(context: Context<'doctor'>, unlisted: readonly string[
   const loaded = await readConfiguration(context).catch(() => undefined);
   // A cluster that can't be opened may still have a record, as after `down --keep-data`.
   const record = loaded ? await readRecordIfIntact(context, loaded.config.name) : cluster?.record;
-  const config = loaded && inheritAllowedHosts(loaded.config, record?.config);
+  const config = loaded && { ...loaded.config, network: applyStoredOverrides(loaded, record).network };
   const checks = await runChecks({
     root: toClusterContext(context).records.paths.root,
     trashBytes: () => measureTrash(context),

@@ -2,7 +2,7 @@ import { appComponents, componentTable } from '#protocols/devcluster/components'
 import { adaptCommands } from '#support/command-lines';
 import { accessNotesOf, endpointsByLeaders } from '../../cluster/status.ts';
 import type { UpResult } from '../../cluster/up.ts';
-import { describeIsolation } from '../../config/isolation.ts';
+import { describeIsolation, unisolatedNote } from '../../config/isolation.ts';
 import type { Diagnosis } from '../../features/diagnosis/diagnose.ts';
 import type { BringUpResult } from '../../features/project/up.ts';
 import type { Deployed } from '../../features/rollout/run-deployment.ts';
@@ -36,7 +36,9 @@ export function formatUpSummary(
   const engine = isEngineExplained ? [] : [style.dim(describeEngine(record.plan))];
   const ready = `${style.bold(`Cluster '${record.name}'`)} ${describeOutcome(result, apps.length + removed.length > 0)}`;
   const endpoints = formatEndpoints(endpointsByLeaders(record.plan, leaders), leaders, style);
-  const isolation = record.plan.router ? ['', style.dim(describeIsolation(record.plan.router.allowed))] : [];
+  const { router } = record.plan;
+  const isolationNote = record.runtime === 'process' ? unisolatedNote : router && describeIsolation(router.allowed);
+  const isolation = isolationNote ? ['', style.dim(isolationNote)] : [];
   const accessNotes = formatAccessNotes(accessNotesOf(record, runtime, result.accessProblems), style);
   const servers = [endpoints, ...accessNotes, ...isolation];
   const appTable = formatAppUrls(urls, style, isTerminal ? apps : []);

@@ -1,4 +1,4 @@
-import { isIsolated } from '../../config/isolation.ts';
+import { isIsolated, withDefaultIsolation } from '../../config/isolation.ts';
 import type { ClusterConfig } from '../../config/types.ts';
 import type { EngineMachine } from '../../runtime/docker/engine/machine.ts';
 import { adaptRoute, decideRoute, type Route } from '../../runtime/docker/route.ts';
@@ -9,5 +9,5 @@ import { adaptRoute, decideRoute, type Route } from '../../runtime/docker/route.
  */
 export function predictRoute(machine: EngineMachine, config: Pick<ClusterConfig, 'network'>): Route {
   const { publish } = config.network;
-  return adaptRoute(decideRoute(machine, publish), { isIsolated: isIsolated(config), publish });
+  return adaptRoute(decideRoute(machine, publish), { isIsolated: isIsolated(withDefaultIsolation(config)), publish });
 }

@@ -59,6 +59,8 @@ export interface ClusterRecord extends Stamped {
   sharingWorktrees?: readonly RecordedWorktree[] | undefined;
   /** Settings from flags and variables, so that a plain `up` keeps them. */
   overrides?: RawConfig;
+  /** Is set if the latest `up` has opened the cluster only because of DEVCLUSTER_ALLOWED, which no later one remembers. */
+  isOpenedByVariable?: boolean | undefined;
   /** The reserved addresses, ports and folders; undefined until the first `up` has reserved them. */
   allocation?: Allocation;
   /** The allocations of nodes that left the cluster. An agent that returns needs its old ports to open its data. */

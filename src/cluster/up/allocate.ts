@@ -1,6 +1,5 @@
 // The step of `up` in which the runtime reserves the cluster's allocation: the addresses, ports and folders of its nodes.
 
-import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
 import { trace } from '#support/logging/trace';
 import { listUpstreamComponents } from '../../components/image-sets.ts';
@@ -15,7 +14,7 @@ import { reportMissingParts, reportSubnetChange } from '../nodes/missing-parts.t
 import { removeKeepingData } from '../nodes/stop-nodes.ts';
 import { type ClusterRecord, isPlanned } from '../state/record.ts';
 import { closeToOtherUsers } from './close-cluster.ts';
-import { canFallBack, fallBackToProcesses } from './docker-fallback.ts';
+import { canFallBack } from './docker-fallback.ts';
 import { removeOutdatedNetwork } from './isolation.ts';
 import type { UpRun } from './run.ts';
 
@@ -32,12 +31,13 @@ export async function allocateAddresses(run: UpRun): Promise<AllocatedCluster> {
   if (isPlanned(previous) && previous.phase !== 'creating')
     await reportMissingParts(context, await context.runtime(previous.runtime), previous.plan, run.daemonMismatch);
   await removeOutdatedNetwork(run);
-  const initialRecord = await closeToOtherUsers(run);
-  const { record, runtime, reserved: reservedAllocation } = await reserveWithFallback(run, initialRecord);
+  const record = await closeToOtherUsers(run);
+  const runtime = await context.runtime(record.runtime);
+  const reservedAllocation = await reserveInRuntime(run, record);
   const allocation = withCredentials(reservedAllocation, record.allocation, record.config, record.runtime);
   trace('addresses and ports reserved');
 
-  if (initialRecord.allocation) reportSubnetChange(progress, initialRecord.allocation, allocation);
+  if (record.allocation) reportSubnetChange(progress, record.allocation, allocation);
   const alreadyReported = previous?.allocation?.warnings ?? [];
   // A note that only names the subnet is of use in a log, but not to a person.
   const isRoutine = (warning: string) => progress.isBrief && warning === formatSubnetNote(allocation.subnet ?? '');
@@ -67,31 +67,6 @@ async function withClusterdTag({ context, options, record }: UpRun, runtime: Run
 }
 
 /**
- * If `auto` chose Docker, but Docker has no addresses or no working image for the cluster, this switches to local
- * processes, and returns the changed record.
- */
-async function reserveWithFallback(
-  run: UpRun,
-  record: ClusterRecord,
-): Promise<{ record: ClusterRecord; runtime: Runtime; reserved: Allocation }> {
-  const { context } = run;
-  const { progress, records, signal } = context;
-  const runtime = await context.runtime(record.runtime);
-  try {
-    return { record, runtime, reserved: await reserveInRuntime(run, record) };
-  } catch (error) {
-    const fallback = canFallBack(record, run) ? fallBackToProcesses(record, error) : undefined;
-    if (!fallback || signal.aborted) throw error;
-    progress.note(fallback.explanation);
-    await runtime
-      .remove(record.name, { keepData: false })
-      .catch(() => progress.warn(adaptCommands('something may be left in Docker, which `devcluster prune` removes')));
-    await records.write(fallback.record);
-    return reserveWithFallback(run, fallback.record);
-  }
-}
-
-/**
  * A cluster keeps its addresses and ports. If they are taken now, it only gets new ones when no client can depend on the
  * old ones: after `down --keep-data`, or if it was never ready. Task ports stay the same even then, because an agent
  * with data refuses to start with other ones.
@@ -103,7 +78,7 @@ async function reserveInRuntime(run: UpRun, record: ClusterRecord): Promise<Allo
   const { config, engine, allocation, removedNodeAllocations = [], needsNewAddresses, phase } = record;
   const request = {
     ...buildAllocationRequest(config, engine, record.gate),
-    canFallBack: canFallBack(record, run),
+    canFallBack: canFallBack(run),
     ...(run.options.endsWithJob && { isTemporary: true }),
     yieldsToFixedPorts: record.worktreeOf !== undefined,
   };

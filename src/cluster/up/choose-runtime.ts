@@ -16,21 +16,28 @@ export interface RuntimeChoice {
   explanation: string | undefined;
 }
 
+/** What in a project only works in one of the runtimes, each within a sentence. */
+export interface RuntimeNeeds {
+  /** Such as `the image of /web`. */
+  docker?: string | undefined;
+  /** An app without an image that uses `{{folder}}`, which nodes in Docker don't have. */
+  process?: string | undefined;
+}
+
 type ChoiceSettings = Pick<ClusterConfig, 'runtime' | 'engine' | 'components' | 'images' | 'network'> & {
-  /** What in the project can't start as local processes, which the explanation then doesn't offer. */
-  dockerNeed?: string | undefined;
+  needs?: RuntimeNeeds;
 };
 
 /**
  * Chooses where a new cluster runs (the runtime) and whose servers it uses (the engine). An explicit setting is either
- * used or rejected. `runtime: auto` picks from what this machine already has, and never uses the network. Whether an
+ * used or rejected. `runtime: auto` takes Docker if it runs, since only Docker isolates. `up`, `run` and the library all ask here. Whether an
  * upstream program is installed is checked later, by the runtime.
  * @param docker the detected Docker engine; undefined if the configuration doesn't depend on Docker
  * @throws DevclusterError missing
  */
 export function chooseRuntimeAndEngine(config: ChoiceSettings, docker: DockerDetection | undefined): RuntimeChoice {
   if (config.runtime === 'docker' && docker?.available === false) throw docker.error;
-  const prefersProcesses = docker?.available !== true || needsProcesses(config) || avoidsTunnel(config, docker);
+  const prefersProcesses = docker?.available !== true || needsProcesses(config) || avoidsDocker(config, docker);
   const suitsDocker = docker?.available === true && (isIsolated(config) || !prefersProcesses);
   const inDocker = config.runtime === 'docker' || (config.runtime === 'auto' && suitsDocker);
   const choice = inDocker ? chooseInDocker(config, docker) : chooseAsProcess(config, docker);
@@ -50,9 +57,10 @@ function needsProcesses(config: ChoiceSettings): boolean {
   return Boolean(config.network.credentials) && canServersRunAsProcesses(config);
 }
 
-/** `auto` only tunnels for a project that needs Docker, since tasks there can't see this machine's files. */
-function avoidsTunnel(config: ChoiceSettings, docker: DockerDetection): boolean {
-  return wouldTunnel(config, docker) && config.dockerNeed === undefined && canServersRunAsProcesses(config);
+/** Tasks behind a tunnel can't see this machine's files, so `auto` only tunnels for a project that needs Docker. */
+function avoidsDocker(config: ChoiceSettings, docker: DockerDetection): boolean {
+  const hasReason = config.needs?.process !== undefined || wouldTunnel(config, docker);
+  return hasReason && config.needs?.docker === undefined && canServersRunAsProcesses(config);
 }
 
 /** Whether a new cluster in Docker would be reached through a tunnel. */
@@ -102,7 +110,7 @@ function chooseInDocker(config: ChoiceSettings, docker: DockerDetection | undefi
       },
     );
   const autoChoices: string[] = [];
-  const need = isIsolated(config) ? '`network.allowed`' : config.dockerNeed;
+  const need = isIsolated(config) ? '`network.allowed`' : config.needs?.docker;
   const reason = need ? `for ${need}` : 'or --runtime process';
   if (config.runtime === 'auto')
     autoChoices.push(`Docker${usableDocker ? ` ${usableDocker.version}` : ''} (${reason})`);
@@ -142,7 +150,8 @@ function createProcessRuntimeError({ runtime }: ChoiceSettings, docker: DockerDe
 function whyNotDocker(config: ChoiceSettings, docker: DockerDetection | undefined): string {
   if (!docker) return 'Docker was not checked';
   if (!docker.available) return lowerFirst(docker.reason);
-  return config.network.credentials ? "credentials don't work in Docker" : `or ${formatRuntimeOption('docker')}`;
+  if (config.network.credentials) return "credentials don't work in Docker";
+  return config.needs?.process ? `for ${config.needs.process}` : `or ${formatRuntimeOption('docker')}`;
 }
 
 function explainChoice(autoChoices: readonly string[]): string | undefined {

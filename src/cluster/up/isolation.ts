@@ -7,10 +7,9 @@ import { runStep } from '#support/steps/run-steps';
 import {
   createIsolationError,
   describeIsolationDifference,
-  inheritAllowedHosts,
   isIsolated,
+  readAllowedHosts,
 } from '../../config/isolation.ts';
-import type { ClusterConfig } from '../../config/types.ts';
 import type { ClusterContext } from '../context.ts';
 import { removeKeepingData } from '../nodes/stop-nodes.ts';
 import { type ClusterRecord, isPlanned } from '../state/record.ts';
@@ -31,30 +30,34 @@ export async function removeOutdatedNetwork(run: UpRun): Promise<void> {
     await runtime.assertCanIsolate?.(record.config.network);
     // The list is stored first, so that the cluster can't start without it after an interruption.
     const network = { ...previous.config.network, allowed: record.config.network.allowed };
-    await context.records.write({ ...previous, config: { ...previous.config, network } });
+    await context.records.write({
+      ...previous,
+      config: { ...previous.config, network },
+      isOpenedByVariable: undefined,
+    });
   }
   const title = `Stopping the apps, to ${isDesired ? 'isolate' : 'open'} the cluster with its data`;
   const remove = () => measureStop(run, () => removeKeepingData(context, previous));
   await runStep(context.progress, isPlanned(previous) ? title : undefined, remove);
 }
 
-/** The list of a cluster whose record is lost is unknown. If its network shows that it had one, the list is empty. */
-export async function keepIsolationWithoutRecord(
+/**
+ * Tries Docker before the record of kept data gets a list. A new cluster needs no trial, since a failure removes it.
+ * @throws DevclusterError CANNOT_ISOLATE
+ */
+export async function assertDataCanBeIsolated(
   context: ClusterContext,
-  { name, runtime, config, hasData }: ClusterRecord,
-): Promise<ClusterConfig> {
-  const wasIsolated = hasData && (await (await context.runtime(runtime)).hasIsolatedNetwork?.(name));
-  return wasIsolated ? inheritAllowedHosts(config, { network: { allowed: [] } }) : config;
+  { hasData, config, runtime }: ClusterRecord,
+  kept: ClusterRecord | undefined,
+): Promise<void> {
+  if (hasData && isIsolated(config) && !kept?.plan?.router)
+    await (await context.runtime(runtime)).assertCanIsolate?.(config.network);
 }
 
-/** Says that the cluster stays isolated although its configuration doesn't ask for that, or how its list changes. */
-export function describeListChange({ options, previous, record }: UpRun): string | undefined {
-  if (!isIsolated(record.config)) return undefined;
-  const { allowed } = options.loaded.config.network;
-  if (allowed === undefined)
-    return `'${record.name}' stays isolated, although the configuration lacks network.allowed. To end that, set it to \`all\`.`;
-  const inForce = previous?.plan?.router?.allowed;
-  const difference = inForce && describeIsolationDifference(allowed, inForce);
+/** Says how the list of an isolated cluster changes. */
+export function describeListChange({ previous, record }: UpRun): string | undefined {
+  const [allowed, inForce] = [readAllowedHosts(record.config), previous?.plan?.router?.allowed];
+  const difference = allowed && inForce && describeIsolationDifference(allowed, inForce);
   return difference && `The new network.allowed ${difference}`;
 }
 

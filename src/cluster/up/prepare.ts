@@ -7,7 +7,7 @@ import { chooseWording } from '#support/wording';
 import { chooseComponentEngine } from '../../components/image-sets.ts';
 import { newMarathonPrincipal } from '../../components/marathon.ts';
 import { resolveEngine } from '../../config/defaults.ts';
-import { isIsolated } from '../../config/isolation.ts';
+import { isIsolated, withDefaultIsolation } from '../../config/isolation.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import type { ClusterConfig } from '../../config/types.ts';
 import { type ClusterContext, connectToCluster } from '../context.ts';
@@ -20,7 +20,7 @@ import { assertSameOwner } from '../state/owner.ts';
 import { type ClusterRecord, isPlanned, newRecord, type RegisteredAgents } from '../state/record.ts';
 import { findRegisteredAgents } from './agent-flags.ts';
 import { chooseGate } from './choose-gate.ts';
-import { chooseRuntimeAndEngine } from './choose-runtime.ts';
+import { chooseRuntimeAndEngine, type RuntimeNeeds } from './choose-runtime.ts';
 import {
   assertAgentsCanRecover,
   assertClusterCanChange,
@@ -29,7 +29,7 @@ import {
 } from './config-changes.ts';
 import { createEarlierLocalNodesError, hasEarlierLocalNodes } from './earlier-local-nodes.ts';
 import { createEarlierUpstreamNodesError, hasEarlierUpstreamNodes } from './earlier-upstream-nodes.ts';
-import { createProcessClusterError, keepIsolationWithoutRecord } from './isolation.ts';
+import { assertDataCanBeIsolated, createProcessClusterError } from './isolation.ts';
 import { omitProxyPasswords } from './proxy-passwords.ts';
 import { findRemoteEngineError } from './remote-engine.ts';
 import type { UpOptions, UpRun } from './run.ts';
@@ -54,10 +54,10 @@ export async function prepareRun(context: ClusterContext, options: UpOptions): P
   if (isPlanned(previous)) await connectToCluster(context, previous);
   const registeredAgents = storedRecord && (await validateChange(storedRecord, config));
   if (storedRecord) await assertMayUseDaemon(context, { ...storedRecord, config }, loaded, storedRecord);
-  const dockerNeed = !storedRecord && config.runtime === 'auto' ? await options.findDockerNeed?.() : undefined;
+  const needs = (!storedRecord && config.runtime === 'auto' && (await options.findNeeds?.())) || {};
 
-  const base = previous ?? (await createInitialRecord(context, config, keptRecord, loaded, dockerNeed));
-  const closedConfig = storedRecord ? config : await keepIsolationWithoutRecord(context, base);
+  const base = previous ?? (await createInitialRecord(context, config, keptRecord, loaded, needs));
+  const closedConfig = base.runtime === 'docker' ? withDefaultIsolation(config) : config;
   const record: ClusterRecord = {
     ...base,
     config: omitProxyPasswords(closedConfig, base.engine, base.allocation?.imageSet),
@@ -65,10 +65,12 @@ export async function prepareRun(context: ClusterContext, options: UpOptions): P
     gate: previous?.gate ?? chooseGate({ ...base, config }, keptRecord),
     ...recordCheckout(loaded, storedRecord),
     overrides: { ...storedRecord?.overrides, ...loaded.overrides },
+    isOpenedByVariable: loaded.isOpenedByVariable,
     ...(owner && { owner }),
   };
   assertSeedIsSupported(config, record.engine);
   if (!previous) {
+    await assertDataCanBeIsolated(context, record, keptRecord);
     await context.records.write(record);
     options.onRecordCreated?.();
   }
@@ -78,7 +80,7 @@ export async function prepareRun(context: ClusterContext, options: UpOptions): P
 
   const timings = { startedMs, pullSeconds: 0, stopSeconds: 0, imagesMs: startedMs };
   const existing = findExistingState(record);
-  return { context, options, previous, record, daemonMismatch, existing, dockerNeed, timings };
+  return { context, options, previous, record, daemonMismatch, existing, needs, timings };
 }
 
 /** @throws DevclusterError if the Docker daemon may be production's, or has another job's cluster of this name */
@@ -116,11 +118,11 @@ async function createInitialRecord(
   config: ClusterConfig,
   kept: ClusterRecord | undefined,
   loaded: LoadedConfig,
-  dockerNeed: string | undefined,
+  needs: RuntimeNeeds,
 ): Promise<ClusterRecord> {
   const desired = await followKeptData(context, { ...loaded, config }, kept);
   const docker = await context.detectDocker(desired);
-  const { runtime, engine, explanation } = chooseRuntimeAndEngine({ ...desired, dockerNeed }, docker);
+  const { runtime, engine, explanation } = chooseRuntimeAndEngine({ ...desired, needs }, docker);
   if (explanation) context.progress.note(explanation);
 
   const record = newRecord({ name: config.name, runtime, engine, config });

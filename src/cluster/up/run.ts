@@ -4,6 +4,7 @@ import type { ClusterContext } from '../context.ts';
 import type { DaemonMismatch } from '../daemon/mismatch.ts';
 import type { ClusterOwner } from '../state/owner.ts';
 import type { ClusterRecord } from '../state/record.ts';
+import type { RuntimeNeeds } from './choose-runtime.ts';
 import type { ExistingState } from './undo.ts';
 
 export interface UpOptions {
@@ -20,8 +21,8 @@ export interface UpOptions {
   endsWithJob?: boolean;
   /** Is called when a new cluster's record and folder exist, before anything is started. */
   onRecordCreated?: () => void;
-  /** Names what in the project can't start as local processes. It is only called if `auto` chooses a new cluster's runtime. */
-  findDockerNeed?: (() => Promise<string | undefined>) | undefined;
+  /** Is only called if `auto` chooses a new cluster's runtime. */
+  findNeeds?: (() => Promise<RuntimeNeeds>) | undefined;
 }
 
 /** What the steps of one `up` share. */
@@ -34,8 +35,8 @@ export interface UpRun {
   readonly record: ClusterRecord;
   readonly daemonMismatch: DaemonMismatch | undefined;
   readonly existing: ExistingState;
-  /** The result of `findDockerNeed`, if it was called. */
-  readonly dockerNeed: string | undefined;
+  /** The result of `findNeeds`, if it was called. */
+  readonly needs: RuntimeNeeds;
   readonly timings: UpTimings;
 }
 

@@ -1,5 +1,4 @@
 import { applyDefaults } from '../../config/defaults.ts';
-import { inheritAllowedHosts } from '../../config/isolation.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import type { ClusterConfig } from '../../config/types.ts';
 import { omitExclusiveSettings } from '../../config/worktrees.ts';
@@ -7,11 +6,20 @@ import type { ClusterRecord } from '../state/record.ts';
 
 /**
  * Settings that an earlier `up` got from flags or variables stay in effect until a flag, a variable or the file sets
- * them again. So does the list of an isolated cluster. A plain `up` therefore changes nothing.
+ * them again. A plain `up` therefore changes nothing.
  */
 export function applyStoredOverrides(loaded: LoadedConfig, stored: ClusterRecord | undefined): ClusterConfig {
-  if (!stored?.overrides) return inheritAllowedHosts(loaded.config, stored?.config);
+  if (!stored) return loaded.config;
   const configured = Object.fromEntries(Object.entries(loaded.raw).filter(([, value]) => value !== undefined));
-  const config = applyDefaults({ ...stored.overrides, ...configured }, loaded.config.name);
-  return inheritAllowedHosts(stored.worktreeOf ? omitExclusiveSettings(config) : config, stored.config);
+  const merged = stored.overrides && applyDefaults({ ...stored.overrides, ...configured }, loaded.config.name);
+  const config = merged && stored.worktreeOf ? omitExclusiveSettings(merged) : (merged ?? loaded.config);
+  return { ...config, network: { ...config.network, allowed: resolveAllowedHosts(loaded, stored) } };
+}
+
+/** In Docker, a missing key is an empty list. Only an `up` without any file keeps what the cluster has. */
+function resolveAllowedHosts(loaded: LoadedConfig, stored: ClusterRecord): ClusterConfig['network']['allowed'] {
+  const configured = loaded.isRecorded && !loaded.isOpenedByVariable ? undefined : loaded.config.network.allowed;
+  if (configured !== undefined || stored.runtime === 'process') return configured;
+  const hasFile = loaded.file !== undefined && !loaded.isRecorded;
+  return (hasFile || stored.isOpenedByVariable ? undefined : stored.config.network.allowed) ?? [];
 }

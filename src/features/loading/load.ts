@@ -55,6 +55,8 @@ export interface LoadedDefinitions {
   definitions: RenderedDefinitions[];
   /** With a selection, all files of the project with all their apps, but without images and labels. */
   outlines?: RenderedDefinitions[] | undefined;
+  /** The definitions before they were rendered. */
+  templates: Definitions[];
   imageSet: ImageSet;
   images: BuiltImage[];
   /** The folders in which git has failed, so that any of their files may have changed. */
@@ -83,10 +85,11 @@ export async function loadDefinitions(context: OperationContext, given: LoadOpti
     const imageOptions: ImageOptions = typeof image === 'function' ? { build: 'never' } : image;
     const attempt: ImageOptions['attempt'] = isolation && ((key, work) => attemptBuild(isolation, key, work));
     const imageSet = createImageSet(masked, { ...imageOptions, attempt }, local);
-    const loaded = await withPreparedBuilds(imageSet, [...files.map(checkShape), ...objects], () =>
+    const templates = files.map(checkShape);
+    const loaded = await withPreparedBuilds(imageSet, [...templates, ...objects], () =>
       renderAndBuild(imageSet, files, options),
     );
-    return { ...loaded, outlines };
+    return { ...loaded, outlines, templates };
   });
 }
 
@@ -149,7 +152,7 @@ async function renderAndBuild(
   imageSet: ImageSet,
   files: readonly DefinitionFile[],
   options: LoadOptions,
-): Promise<LoadedDefinitions> {
+): Promise<Omit<LoadedDefinitions, 'templates'>> {
   const { isolation } = options;
   const renderer = createRenderer(imageSet, files, options);
   const render = () => renderer.fillIn(options.cluster, () => options.withLabels === true);

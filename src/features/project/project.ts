@@ -6,12 +6,14 @@ import { noProgress } from '#support/logging/progress';
 import { isObject } from '#support/values/is-object';
 import type { Json } from '#support/values/map-strings';
 import { fetchWorkloads } from '../../clients/workloads.ts';
+import type { RuntimeNeeds } from '../../cluster/up/choose-runtime.ts';
 import type { AppsCommand, ClusterConfig } from '../../config/types.ts';
 import { useBuiltImages } from '../builds/images.ts';
 import { checkEntries, findEntryNeedingDocker, listEntryIds, readCatalogItem } from '../catalog/configured-entries.ts';
 import type { OperationContext } from '../context.ts';
 import { checkShape } from '../definitions/check-shape.ts';
 import { allApps, type Definitions, listFolderApps, mapApps, omitApps } from '../definitions/definition.ts';
+import { describeFolderNeed } from '../definitions/folder-need.ts';
 import { folderOf, type LocalSettings, toLocalSettings } from '../definitions/local-settings.ts';
 import type { RenderedDefinitions } from '../definitions/render.ts';
 import { imagesOf } from '../definitions/shape.ts';
@@ -60,8 +62,7 @@ export interface Project extends Pick<LoadedDefinitions, 'images' | 'unreadFolde
     cluster: ClusterValues,
     chooseLabelled?: (files: RenderedDefinitions[]) => Promise<Iterable<string>>,
   ): Promise<RenderedDefinitions[]>;
-  /** Names the first app or entry that can't start as a local process, such as `the image of /web`. */
-  findDockerNeed(): Promise<string | undefined>;
+  findNeeds(): Promise<RuntimeNeeds>;
 }
 
 export interface ProjectOptions extends Pick<ReadOptions, 'runCommand'> {
@@ -101,7 +102,7 @@ export async function loadProject(
     // `loadDefinitions` rejects the objects' images if there are no containers.
     return items.length > 0 ? [loadDefinitionObjects(warn, items, true, patch)] : [];
   };
-  const { fillIn, imageSet, images, unreadFolders, outlines } = await loadDefinitions(context, {
+  const { fillIn, imageSet, images, unreadFolders, outlines, templates } = await loadDefinitions(context, {
     ...options,
     config,
     isStrict: config.strict,
@@ -136,22 +137,21 @@ export async function loadProject(
     unreadFolders,
     outlines,
     definitionsFor,
-    findDockerNeed: async () =>
-      describeFirstImage(await definitionsFor(cluster)) ?? findEntryNeedingDocker(context, config.catalog),
+    findNeeds: () => findNeeds(context, config, [...templates, ...loadObjects(objects, cluster)]),
     readGit: imageSet.git,
   };
 }
 
 /**
- * Like a project's `findDockerNeed`, but it reads the apps only as far as `loadProject` does before it rejects their
+ * Like a project's `findNeeds`, but it reads the apps only as far as `loadProject` does before it rejects their
  * images. It builds nothing, and leaves the warnings to `loadProject`.
  * @throws DevclusterError for invalid apps
  */
-export async function previewDockerNeed(
+export async function previewNeeds(
   context: OperationContext,
   config: ClusterConfig,
   { apps, configFile, runCommand }: Pick<ProjectOptions, 'apps' | 'configFile' | 'runCommand'>,
-): Promise<string | undefined> {
+): Promise<RuntimeNeeds> {
   const quiet = { ...context, progress: noProgress };
   const cluster = { ...configuredValues(config), ...placeholderEndpoints };
   const local = toLocalSettings(config, configFile);
@@ -165,7 +165,17 @@ export async function previewDockerNeed(
     ...patchedFiles.map(checkShape),
     ...objects.map((object) => loadDefinitionObjects(() => {}, object, true, patch)),
   ];
-  return describeFirstImage(definitions) ?? findEntryNeedingDocker(context, config.catalog);
+  return findNeeds(context, config, definitions);
+}
+
+/** @param templates aren't rendered yet */
+async function findNeeds(
+  context: OperationContext,
+  { catalog }: ClusterConfig,
+  templates: readonly Definitions[],
+): Promise<RuntimeNeeds> {
+  const docker = describeFirstImage(templates) ?? (await findEntryNeedingDocker(context, catalog));
+  return { docker, process: describeFolderNeed(templates) };
 }
 
 function describeFirstImage(definitions: readonly Definitions[]): string | undefined {

@@ -65,7 +65,7 @@ export async function bringUp(
   const project = loaded.isRecorded
     ? undefined
     : await loadConfiguredProject(context, clusterContext, loaded, { labelledFile, selection });
-  const started = await up(clusterContext, { ...options, findDockerNeed: project?.findDockerNeed });
+  const started = await up(clusterContext, { ...options, findNeeds: project?.findNeeds });
   const isRetry = firstAttempt.outcome !== undefined;
   firstAttempt.outcome ??= started.outcome;
   const cluster = { ...started, outcome: firstAttempt.outcome };
@@ -108,7 +108,7 @@ async function loadConfiguredProject(
   // The settings of single components may only fit the engine that an existing cluster has.
   const engine = docker?.available ? resolveEngine(config, stored?.engine) : config.engine;
   // The question is where the apps would run if they had images.
-  const { runtime } = chooseRuntimeAndEngine({ ...config, engine, dockerNeed: 'images' }, docker);
+  const { runtime } = chooseRuntimeAndEngine({ ...config, engine, needs: { docker: 'images' } }, docker);
   if (runtime === 'process') return load(false);
   if (stored?.runtime === 'process' && wouldTunnel(config, docker)) return load(false);
   // No image is built in a daemon that `up` is going to refuse.

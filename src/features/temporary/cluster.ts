@@ -11,6 +11,8 @@ import { down } from '../../cluster/down.ts';
 import type { ClusterOwner } from '../../cluster/state/owner.ts';
 import { openOwnerSocket } from '../../cluster/state/owner-socket.ts';
 import { endpointsByLeaders } from '../../cluster/status.ts';
+import type { RuntimeNeeds } from '../../cluster/up/choose-runtime.ts';
+import { canRunWithoutDocker } from '../../cluster/up/docker-fallback.ts';
 import { type UpResult, up } from '../../cluster/up.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import { findTemporaryStateHome } from '../../runtime/paths.ts';
@@ -20,8 +22,8 @@ import { clusterValuesOf } from '../loading/cluster-values.ts';
 import { warnOfSharedMounts } from '../loading/shared-mounts.ts';
 import { configuredTimeout, storeLoadedSecrets } from '../project/up.ts';
 import { createClusterDestination } from '../targets/destination.ts';
-import { type CommandOutputs, chooseTemporaryRuntime, findProjectDockerNeed } from './choose-runtime.ts';
 import { keepUnreadyCluster, shouldKeepFailedCluster } from './keep.ts';
+import { type CommandOutputs, findProjectNeeds } from './project-needs.ts';
 import { acquireReaper, currentOwner } from './reaper.ts';
 
 /** A temporary cluster that is ready. */
@@ -48,7 +50,8 @@ export async function startTemporaryCluster(
   const clusterContext = createClusterContext(context);
   const { name } = requested.config;
   await removeClustersOfKilledRuns(clusterContext, name);
-  const { loaded, dockerNeed, commandOutputs } = await resolveRuntime(context, clusterContext, requested, apps);
+  const commandOutputs: CommandOutputs = new Map();
+  const { loaded, needs } = await prepareRuntimeChoice(context, clusterContext, requested, apps, commandOutputs);
   // A reaper is a detached process that removes the cluster if its owner dies. Another owner has its own reaper.
   const releaseReaper = owner ? async () => {} : acquireReaper(clusterContext.records.paths.root, context.env);
   const released = new AbortController();
@@ -81,7 +84,7 @@ export async function startTemporaryCluster(
       wait: true,
       owner: owner ?? currentOwner(),
       endsWithJob: !shouldKeepFailedCluster(context.env),
-      findDockerNeed: async () => dockerNeed,
+      findNeeds: async () => needs,
       onRecordCreated,
     };
     result = await up(clusterContext, options);
@@ -97,24 +100,24 @@ export async function startTemporaryCluster(
   }
 }
 
-/** Sets the configuration's runtime. A worker's cluster, which each of its test files starts again, keeps its setting. */
-async function resolveRuntime(
+/** A worker's cluster, which each of its test files starts again, keeps its runtime. */
+async function prepareRuntimeChoice(
   context: OperationContext,
   { records }: ClusterContext,
   requested: LoadedConfig,
   apps: readonly (string | object)[],
-) {
+  commandOutputs: CommandOutputs,
+): Promise<{ loaded: LoadedConfig; needs: RuntimeNeeds }> {
   const { raw, config } = requested;
-  const settled = raw.runtime === 'auto' ? undefined : raw.runtime;
   const existing = await records.read(config.name);
-  const commandOutputs: CommandOutputs = new Map();
-  const dockerNeed =
-    settled || existing ? undefined : await findProjectDockerNeed(context, requested, apps, commandOutputs);
+  const isOpen = config.runtime === 'auto' && !existing;
+  const needs = isOpen ? await findProjectNeeds(context, requested, apps, commandOutputs) : {};
   // A command can read a cluster whose name the user has chosen, so it must run again once that cluster exists.
   if (!isGeneratedName(config.name)) commandOutputs.clear();
-  const runtime = existing ? (raw.runtime ?? existing.config.runtime) : chooseTemporaryRuntime(requested, dockerNeed);
-  const loaded = { ...requested, raw: { ...raw, runtime }, config: { ...config, runtime } };
-  return { loaded, dockerNeed, commandOutputs };
+  // A test without a file starts fastest if it doesn't even look for Docker.
+  const isLocal = requested.prefersProcesses && needs.docker === undefined && canRunWithoutDocker(config);
+  const runtime = raw.runtime ?? existing?.config.runtime ?? (isLocal ? 'process' : 'auto');
+  return { loaded: { ...requested, raw: { ...raw, runtime }, config: { ...config, runtime } }, needs };
 }
 
 /** Handles a failed removal that follows another failure, which it must not hide. */

@@ -26,6 +26,11 @@ export function quoteFolder(document: Json, folder: string): Json {
   );
 }
 
+/** Whether a definition that isn't rendered yet has `{{folder}}`. */
+export function hasFolderPlaceholder(definition: object): boolean {
+  return JSON.stringify(definition).search(folderPlaceholder) >= 0;
+}
+
 /** Applies `change` to each string that a shell will run. */
 function mapCommands(document: Json, change: (command: string) => string): Json {
   const visit = (value: Json, isCommand: boolean): Json => {

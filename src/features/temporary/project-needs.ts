@@ -1,0 +1,33 @@
+// Reads a temporary cluster's project before its runtime is chosen.
+
+import { fallBackTo } from '#support/ignored-errors';
+import type { RuntimeNeeds } from '../../cluster/up/choose-runtime.ts';
+import type { LoadedConfig } from '../../config/load.ts';
+import type { OperationContext } from '../context.ts';
+
+/** The results of the commands of `apps` that have run before the cluster was started, by command. */
+export type CommandOutputs = Map<string, Buffer>;
+
+/**
+ * Errors are left to the deployment.
+ * @param outputs receives the results of the commands, so that the deployment doesn't run them again
+ */
+export async function findProjectNeeds(
+  context: OperationContext,
+  { config, file }: LoadedConfig,
+  apps: readonly (string | object)[],
+  outputs: CommandOutputs,
+): Promise<RuntimeNeeds> {
+  if (apps.length + config.catalog.length === 0) return {};
+  const { previewNeeds } = await import('../project/project.ts');
+  const { runRepositoryCommand } = await import('../checkout/repository-command.ts');
+  const runCommand: typeof runRepositoryCommand = async (_, options) => {
+    // The command is printed, unlike the rest of the preview. If it fails, it may need the cluster, and runs again then.
+    const output = await runRepositoryCommand(context, options);
+    outputs.set(options.command, output);
+    return output;
+  };
+  const needs = await previewNeeds(context, config, { apps, configFile: file, runCommand }).catch(fallBackTo({}));
+  context.signal.throwIfAborted();
+  return needs;
+}
