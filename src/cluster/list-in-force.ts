@@ -6,6 +6,7 @@ import type { Variables } from '#support/processes/variables';
 import { valueAt } from '#support/values/value-at';
 import { readNamedFile } from '../config/find.ts';
 import { describeIsolationDifference, isOpenedByVariable } from '../config/isolation.ts';
+import type { ClusterContext } from './context.ts';
 import type { ClusterRecord } from './state/record.ts';
 
 interface ConfigText {
@@ -48,6 +49,24 @@ async function readConfiguredList(file: ConfigText | undefined): Promise<unknown
   if (!file?.text.includes('allowed')) return undefined;
   const { readYaml } = await import('../config/yaml.ts');
   return valueAt(readYaml(file.text).asSpelled, ['network', 'allowed']);
+}
+
+/**
+ * Asks the router for its list. The checks before a task's start rely on the recorded one, which an interrupted `up` may not
+ * have stored.
+ * @throws DevclusterError ISOLATION_DIFFERS
+ */
+export async function assertRouterHasRecordedList(
+  context: Pick<ClusterContext, 'runtime'>,
+  { name, plan }: ClusterRecord,
+  upCommand: string,
+): Promise<void> {
+  if (!plan?.router) return;
+  const inForce = await (await context.runtime(plan.runtime)).fetchListInForce?.(plan.router);
+  const difference = describeIsolationDifference(inForce, plan.router.allowed);
+  if (!difference) return;
+  const message = `An \`up\` of '${name}' hasn't finished its change of network.allowed, which ${difference}`;
+  throw new DevclusterError('conflict', 'ISOLATION_DIFFERS', message, { hint: `Run \`${upCommand}\` first.` });
 }
 
 /** Reads the file that the cluster has got its settings from. @returns undefined if there is none, or it is unreadable */

@@ -199,5 +199,5 @@ function determineOutcome({ previous }: UpRun, cluster: PlannedCluster, startup:
   const hasOtherNetwork = hasOtherRouter || hasNewForwarder;
   const hasRestartedUnits = startup.wereAllStopped || startup.restarts.length > 0;
   if (hasAddedOrRemovedNodes || hasReconfiguredUnits || hasOtherNetwork || hasRestartedUnits) return 'changed';
-  return startup.actions.length > 0 || startup.wasRouterDown ? 'repaired' : 'unchanged';
+  return startup.actions.length > 0 || startup.wasRouterOutOfOrder ? 'repaired' : 'unchanged';
 }

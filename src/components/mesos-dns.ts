@@ -6,7 +6,7 @@ import { buildServicePlan, type ComponentContext, publishedAddress, taskDnsVaria
 import { type ComponentDefinition, type Health, type KnownFailure, notReady, type ProbeLimits } from './definition.ts';
 import { dockerHostName } from './docker-names.ts';
 import { mesosPath } from './mesos-master.ts';
-import { routerVariables } from './router.ts';
+import { createProxyLocator, routerVariables } from './router.ts';
 import { selectTimingSettings } from './timing.ts';
 import type { Allocation, ServicePlan } from './types.ts';
 
@@ -20,7 +20,8 @@ type Question = { host: string; port: number; name: string };
 function plan(context: ComponentContext): ServicePlan<Question> {
   const { nodeAllocation, control, config } = context;
   const configFile = posix.join(nodeAllocation.dataDir, 'mesos-dns', 'config.json');
-  const settings: Record<string, unknown> = {
+  const locateProxy = createProxyLocator(context, listNameservers(context));
+  const defaults = {
     zk: zkUrl(context, mesosPath),
     masters: control.map((master) => `${master.address}:${master.ports['mesos-master']}`),
     domain: config.network.domain,
@@ -32,10 +33,7 @@ function plan(context: ComponentContext): ServicePlan<Question> {
     ...planDockerHostZone(context),
     ...selectTimingSettings('mesos-dns', context),
   };
-  for (const [key, value] of Object.entries(config.components['mesos-dns'].flags)) {
-    if (value === null) delete settings[key];
-    else settings[key] = toJson(value);
-  }
+  const settings = mapNameservers(applyFlags(context, defaults), locateProxy);
   const url = publishedAddress(nodeAllocation, 'mesos-dns-http');
   const { host, port } = nodeAllocation.published.dns;
   return buildServicePlan('mesos-dns', context, {
@@ -44,7 +42,7 @@ function plan(context: ComponentContext): ServicePlan<Question> {
       ...taskDnsVariables(context),
       ...extraNameVariables(context),
       ...clientVariables(context),
-      ...resolverVariables(context),
+      ...resolverVariables(context, locateProxy),
       ...routerVariables(context),
     },
     container: { capabilities: { add: ['NET_BIND_SERVICE'], drop: ['ALL'] } },
@@ -52,6 +50,42 @@ function plan(context: ComponentContext): ServicePlan<Question> {
     url,
     probe: { host, port, name: `leader.${config.network.domain}` },
   });
+}
+
+type Settings = Record<string, unknown>;
+type ClusterWideContext = Pick<ComponentContext, 'config' | 'allocation'>;
+
+function applyFlags({ config }: ClusterWideContext, defaults: Settings): Settings {
+  const settings = { ...defaults };
+  for (const [key, value] of Object.entries(config.components['mesos-dns'].flags)) {
+    if (value === null) delete settings[key];
+    else settings[key] = toJson(value);
+  }
+  return settings;
+}
+
+/** Lists the nameservers to which Mesos-DNS forwards, including those of the user's own flags. */
+export function listNameservers(context: ClusterWideContext): string[] {
+  const settings = applyFlags(context, { ...planForwarding(context), ...planDockerHostZone(context) });
+  return Object.entries(settings).flatMap(([key, value]) =>
+    nameserverKeys.test(key)
+      ? Object.values(value ?? [])
+          .flat()
+          .map(String)
+      : [],
+  );
+}
+
+/** The keys of `config.json` may have any case. */
+const nameserverKeys = /^(zone)?resolvers$/i;
+
+/** Replaces each nameserver in the settings of a `config.json`. */
+export function mapNameservers(settings: Settings, replace: (nameserver: string) => string): Settings {
+  const replaceIn = (value: unknown): unknown =>
+    JSON.parse(JSON.stringify(value), (_, each) => (typeof each === 'string' ? replace(each) : each));
+  return Object.fromEntries(
+    Object.entries(settings).map(([key, value]) => [key, nameserverKeys.test(key) ? replaceIn(value) : value]),
+  );
 }
 
 /** Only the embedded Mesos-DNS serves DC/OS' names, the load balancer's, and aliases. */
@@ -73,7 +107,7 @@ function clientVariables({ config, allocation, engine }: ComponentContext): Reco
 }
 
 /** Chooses where Mesos-DNS forwards other names. */
-function planForwarding(context: ComponentContext): { resolvers: readonly string[]; externalon?: false } {
+function planForwarding(context: ClusterWideContext): { resolvers: readonly string[]; externalon?: false } {
   if (!selectHostNameservers(context)) return { resolvers: context.config.network.resolvers };
   const { first, second } = groupResolvers(context.allocation);
   const found = [...first, ...second];
@@ -91,8 +125,12 @@ export function groupResolvers(allocation: Allocation): ServerSettings['resolver
 }
 
 /** The embedded Mesos-DNS also asks the second group for a name that the first doesn't know. Upstream only does so after a timeout. */
-function resolverVariables(context: ComponentContext): Record<string, string> {
-  const resolverGroups = groupResolvers(context.allocation);
+function resolverVariables(
+  context: ComponentContext,
+  locateProxy: (nameserver: string) => string,
+): Record<string, string> {
+  const { first, second } = groupResolvers(context.allocation);
+  const resolverGroups = { first: first.map(locateProxy), second: second.map(locateProxy) };
   const hasBoth = resolverGroups.first.length > 0 && resolverGroups.second.length > 0;
   const applies = hasBoth && context.engine === 'embedded' && selectHostNameservers(context);
   return applies ? encodeServerSettings({ resolverGroups }) : {};
@@ -102,7 +140,7 @@ function resolverVariables(context: ComponentContext): Record<string, string> {
  * Forwards `host.docker.internal` to the engine's nameservers. Mesos-DNS doesn't start if zones overlap, so the user's own
  * zones, and a domain that overlaps the name, take precedence.
  */
-function planDockerHostZone({ config, allocation }: ComponentContext): { zoneResolvers?: object } {
+function planDockerHostZone({ config, allocation }: ClusterWideContext): { zoneResolvers?: object } {
   const { dockerHostResolvers = [] } = allocation;
   const setsZones = Object.keys(config.components['mesos-dns'].flags).some((key) =>
     /^(zoneResolvers|domain)$/i.test(key),
@@ -113,10 +151,7 @@ function planDockerHostZone({ config, allocation }: ComponentContext): { zoneRes
 }
 
 /** Returns the nameservers that were found on the machine, if Mesos-DNS gets them. The user's resolvers take precedence. */
-export function selectHostNameservers({
-  config,
-  allocation,
-}: Pick<ComponentContext, 'config' | 'allocation'>): readonly string[] | undefined {
+export function selectHostNameservers({ config, allocation }: ClusterWideContext): readonly string[] | undefined {
   const { flags, leftOut } = config.components['mesos-dns'];
   const byFlag = Object.entries(flags).some(
     ([key, value]) => key.toLowerCase() === 'resolvers' && value !== null && JSON.stringify(toJson(value)) !== '[]',

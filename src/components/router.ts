@@ -1,7 +1,6 @@
 // Plans the router of an isolated cluster. docs/development/networking.md explains how it works.
-import { type RouterSpec, routerPort } from '#protocols/devcluster/router';
+import { locateDnsProxy, type RouterSpec, routerPort } from '#protocols/devcluster/router';
 import { encodeServerSettings } from '#protocols/devcluster/server-settings';
-import { valueOr } from '#support/errors';
 import { formatIPv4, parseAddressRange, parseIPv4 } from '#support/net/ipv4';
 import { splitAddress } from '#support/net/server-address';
 import { readAllowedHosts } from '../config/isolation.ts';
@@ -16,20 +15,27 @@ export function locateRouter(subnet: string): Pick<RouterSpec, 'uplink' | 'addre
   return { uplink: formatIPv4(first + 1), address: formatIPv4(first + 3), gateway: formatIPv4(first + 4) };
 }
 
-/** @param services those of all nodes @returns undefined unless the cluster is isolated */
+/**
+ * @param services those of all nodes
+ * @param nameservers those to which Mesos-DNS forwards
+ * @returns undefined unless the cluster is isolated
+ */
 export function planRouter(
   { config, allocation }: RouterContext,
   services: readonly ServicePlan[],
+  nameservers: readonly string[],
 ): RouterSpec | undefined {
   const [allowed, { subnet }] = [readAllowedHosts(config), allocation];
   if (!allowed || subnet === undefined) return undefined;
   const hasMaster = (name: string) => services.some((each) => each.node === name && each.component === 'mesos-master');
+  const aliases = Object.keys(config.network.aliases ?? {}).map((name) => name.toLowerCase());
   return {
     cluster: config.name,
     allowed,
+    ...(aliases.length > 0 && { aliases }),
     subnet,
     ...locateRouter(subnet),
-    nameservers: listNameservers(services.find(({ component }) => component === 'mesos-dns')),
+    nameservers: selectProxied(nameservers).map(splitAddress),
     nodes: allocation.nodes.map(({ name, address }) => ({ name, address })),
     masters: allocation.nodes
       .filter(({ name }) => hasMaster(name))
@@ -43,12 +49,31 @@ export function routerVariables({ config, allocation: { subnet } }: RouterContex
   return encodeServerSettings({ routerUrl: `http://${locateRouter(subnet).address}:${routerPort}` });
 }
 
-/** Reads the nameservers from the planned `config.json` of Mesos-DNS, which has the user's own flags too. */
-function listNameservers(mesosDns: ServicePlan | undefined): RouterSpec['nameservers'] {
-  const settings: Record<string, unknown> = valueOr(() => JSON.parse(mesosDns?.files[0]?.content ?? ''), {});
-  const listed = Object.entries(settings).flatMap(([key, value]) =>
-    /^(zone)?resolvers$/i.test(key) ? Object.values(value ?? []).flat() : [],
-  );
-  const addresses = listed.map(String).map((server) => (server.includes(':') ? server : `${server}:53`));
-  return [...new Set(addresses)].map(splitAddress).filter(({ host }) => parseIPv4(host) !== undefined);
+/** @returns a function that gives the address at which Mesos-DNS asks a nameserver: in an isolated cluster, the router's proxy */
+export function createProxyLocator(
+  { config, allocation: { subnet } }: RouterContext,
+  nameservers: readonly string[],
+): (nameserver: string) => string {
+  if (!readAllowedHosts(config) || subnet === undefined) return (nameserver) => nameserver;
+  const proxied = selectProxied(nameservers);
+  return (nameserver) => {
+    const index = proxied.indexOf(addDnsPort(nameserver));
+    return index < 0 ? nameserver : `${locateRouter(subnet).address}:${locateDnsProxy(index)}`;
+  };
+}
+
+/** Returns the nameserver for which one of the router's proxies stands. Any other address stays as it is. */
+export function findProxiedNameserver(router: RouterSpec | undefined, address: string): string {
+  const server = router?.nameservers.find((_, index) => address === `${router.address}:${locateDnsProxy(index)}`);
+  if (!server) return address;
+  return server.port === 53 ? server.host : `${server.host}:${server.port}`;
+}
+
+const addDnsPort = (nameserver: string): string => (nameserver.includes(':') ? nameserver : `${nameserver}:53`);
+
+/** The router has no IPv6, and can't reach a node's loopback device. */
+function selectProxied(nameservers: readonly string[]): string[] {
+  const isProxied = (address: string) =>
+    !address.startsWith('127.') && parseIPv4(splitAddress(address).host) !== undefined;
+  return [...new Set(nameservers.map(addDnsPort))].filter(isProxied);
 }

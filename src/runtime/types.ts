@@ -87,7 +87,7 @@ export interface RouterReport {
   /** The name of its container. */
   name: string;
   state: UnitState;
-  /** The entries of `network.allowed` that the cluster has. */
+  /** The entries of `network.allowed` that the router enforces. */
   allowed: readonly string[];
 }
 
@@ -369,10 +369,14 @@ export interface Runtime {
    */
   openPorts?(plan: ClusterPlan, limits: { timeoutMs: number; signal: AbortSignal }): Promise<void>;
   /**
-   * Starts, repairs or replaces the router of an isolated cluster, and resolves once its list is in force.
+   * Starts the router of an isolated cluster, and resolves once it enforces a list. An existing router keeps its own.
    * @throws DevclusterError CANNOT_ISOLATE @internal
    */
   ensureRouter?(plan: ClusterPlan): Promise<void>;
+  /** Resolves once an existing router has the plan's list. @throws DevclusterError CANNOT_ISOLATE @internal */
+  updateRouter?(plan: ClusterPlan): Promise<void>;
+  /** Asks the router for its entries of `network.allowed`. @internal */
+  fetchListInForce?(router: RouterSpec): Promise<readonly string[]>;
   /** Only a runtime that can isolate a cluster has this. */
   inspectRouter?(router: RouterSpec): Promise<RouterReport>;
   /** Checks what is known beforehand, and changes nothing. @throws DevclusterError CANNOT_ISOLATE @internal */

@@ -12,7 +12,7 @@ import { volumeName } from '../components/docker-names.ts';
 import { planGate } from '../components/gate.ts';
 import { chooseComponentEngine } from '../components/image-sets.ts';
 import { componentDefinitions } from '../components/index.ts';
-import { selectHostNameservers } from '../components/mesos-dns.ts';
+import { listNameservers, selectHostNameservers } from '../components/mesos-dns.ts';
 import { planRouter } from '../components/router.ts';
 import { planSidecar } from '../components/sidecar.ts';
 import { listEnabledComponents } from '../config/enabled-components.ts';
@@ -85,7 +85,7 @@ export function makePlan(input: PlanInput): ClusterPlan {
   // A cluster behind a tunnel has the nameservers of the engine's machine.
   const hostNameservers = allocation.isTunneled ? undefined : selectHostNameservers({ config, allocation });
   const tunnel = allocation.isTunneled && { isTunneled: allocation.isTunneled };
-  const router = planRouter({ config, allocation }, nodes.flatMap(servicesOf));
+  const router = planRouter({ config, allocation }, nodes.flatMap(servicesOf), listNameservers({ config, allocation }));
   return {
     name: config.name,
     runtime,

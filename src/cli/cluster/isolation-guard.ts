@@ -3,12 +3,12 @@ import { adaptCommands } from '#support/command-lines';
 import { fallBackTo } from '#support/ignored-errors';
 import { formatShellLine } from '#support/processes/shell-quoting';
 import type { Variables } from '#support/processes/variables';
-import { assertListIsInForce, readRecordedFile } from '../../cluster/list-in-force.ts';
+import { assertListIsInForce, assertRouterHasRecordedList, readRecordedFile } from '../../cluster/list-in-force.ts';
 import type { ClusterRecord } from '../../cluster/state/record.ts';
 import { findFile } from '../../config/load.ts';
 import type { CommandContext } from '../table/spec.ts';
 import { configSources } from './configuration.ts';
-import { readRecordIfIntact, resolveClusterName } from './open-cluster.ts';
+import { readRecordIfIntact, resolveClusterName, toClusterContext } from './open-cluster.ts';
 
 /**
  * Compares the cluster with the command's file or, without one, with the file of the last `up`. It leaves a wrong target,
@@ -20,6 +20,7 @@ export async function assertMayStartTasks(context: CommandContext): Promise<void
   const name = await resolveClusterName(context).catch(fallBackTo(undefined));
   const record = name === undefined ? undefined : await readRecordIfIntact(context, name);
   if (!record || record.phase === 'kept') return;
+  await assertRouterHasRecordedList(toClusterContext(context), record, adaptCommands('devcluster up'));
   const file = await findFile(configSources(context)).catch(fallBackTo('unreadable' as const));
   if (file === 'unreadable') return;
   await (file

@@ -13,7 +13,8 @@ import { parseAddressRange, rangeContains } from '#support/net/ipv4';
 import { splitAddress } from '#support/net/server-address';
 import { nameSettings, nameStatusCommand } from '#support/wording';
 import { createNotInClusterError } from '../../clients/http.ts';
-import { groupResolvers } from '../../components/mesos-dns.ts';
+import { groupResolvers, mapNameservers } from '../../components/mesos-dns.ts';
+import { findProxiedNameserver } from '../../components/router.ts';
 import { servicesOf } from '../../topology/services.ts';
 import type { ClusterPlan } from '../../topology/types.ts';
 import type { PlannedRecord } from '../state/record.ts';
@@ -138,7 +139,8 @@ function describeNameservers({ plan, allocation }: Cluster, name: string): { ups
 /** Reads the settings from the planned `config.json` of Mesos-DNS, whose keys may have any case. */
 function readForwardingSettings(plan: ClusterPlan) {
   const service = plan.nodes.flatMap(servicesOf).find(({ component }) => component === 'mesos-dns');
-  const entries = Object.entries(JSON.parse(service?.files[0]?.content ?? '{}') as object);
+  const planned = JSON.parse(service?.files[0]?.content ?? '{}');
+  const entries = Object.entries(mapNameservers(planned, (address) => findProxiedNameserver(plan.router, address)));
   const settings: {
     domain?: string;
     externalon?: boolean;

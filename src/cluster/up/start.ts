@@ -22,8 +22,8 @@ export interface Startup {
   deferredUnits: readonly string[];
   /** The actions that weren't carried out along with the restarts. */
   remainingActions: readonly StartAction[];
-  /** Whether the router of an existing, isolated cluster didn't run. */
-  wasRouterDown?: boolean;
+  /** Whether the router of an existing, isolated cluster didn't run, or had another list. */
+  wasRouterOutOfOrder?: boolean;
   /** Whether all nodes were stopped, since one of them was incompatible. */
   wereAllStopped?: boolean;
   leaders: Leaders;
@@ -40,9 +40,12 @@ export async function updateRouter(
   startup: Startup,
 ): Promise<void> {
   const { router } = record.plan;
-  if (!router || !previous?.plan?.router) return;
-  startup.wasRouterDown = (await runtime.inspectRouter?.(router))?.state !== 'running';
-  await runtime.ensureRouter?.(record.plan);
+  if (!router) return;
+  const before = previous?.plan?.router && (await runtime.inspectRouter?.(router));
+  if (before)
+    startup.wasRouterOutOfOrder = before.state !== 'running' || String(before.allowed) !== String(router.allowed);
+  // A router may also have outlasted its cluster's record.
+  await runtime.updateRouter?.(record.plan);
 }
 
 export async function pullMissingImages(

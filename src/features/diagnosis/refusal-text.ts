@@ -1,6 +1,7 @@
 // Says which connection an isolated cluster has refused, and what to do about it.
 
 import type { RefusedConnection, SuspectTask } from '#protocols/devcluster/refused-connections';
+import { adaptCommands } from '#support/command-lines';
 import { quote } from './observation.ts';
 
 /** The hint of every refusal. */
@@ -34,7 +35,11 @@ export function describeRefusalFor(refusal: Refusal, isOwn: (task: SuspectTask) 
   return `${subject} ${describeDestination(refusal)}.`;
 }
 
-function describeDestination({ host, port, protocol }: Refusal): string {
+function describeDestination({ host, port, protocol, isAddressOutdated, owner }: Refusal): string {
   const overUdp = protocol === 'udp' ? ' over UDP' : '';
-  return `to ${quote(`${host}:${port}`)}${overUdp} was refused, since \`network.allowed\` doesn't list it`;
+  const advice = owner.startsWith('/') ? adaptCommands`run \`devcluster restart ${owner}\`` : 'restart the app';
+  const cause = isAddressOutdated
+    ? `it went to an address from an earlier look-up; ${advice}`
+    : "`network.allowed` doesn't list it";
+  return `to ${quote(`${host}:${port}`)}${overUdp} was refused, since ${cause}`;
 }

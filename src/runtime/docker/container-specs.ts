@@ -65,7 +65,9 @@ export const containerPaths = {
   /** These two are in the port forwarder's volume. */
   forwarderSocket: '/run/devcluster/ports/forwarder.sock',
   routerJournal: '/run/devcluster/ports/router.journal',
-  /** Outside of that volume, so that only the forwarder's container has it. */
+  /** Only the router's container has this folder, since tasks share that volume with their nodes. */
+  routerSettings: '/run/devcluster/router',
+  /** Outside of the forwarder's volume, so that only the forwarder's container has it. */
   tunnelSocket: '/run/devcluster/tunnel.sock',
 } as const;
 

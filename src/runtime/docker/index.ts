@@ -41,7 +41,7 @@ import { findNetworks } from './network/named-networks.ts';
 import { hasIsolatedNetwork } from './network/network.ts';
 import { closeIdlePorts, readAccessProblems } from './network/port-forwarder.ts';
 import { canForwardPorts } from './network/probe.ts';
-import { inspectRouter } from './network/router.ts';
+import { fetchListInForce, inspectRouter } from './network/router.ts';
 import { readVolumeFile } from './node-files.ts';
 import { inspectClusterPorts, openClusterPorts } from './ports.ts';
 import { reserveInDocker } from './reserve.ts';
@@ -52,7 +52,14 @@ import { findTaskContainer, readTaskEnvironment, readUpstreamTaskEnvironment } f
 import { keepTunnelOpen, reviveTunnel } from './tunnel/open.ts';
 import { endTunnel } from './tunnel/process.ts';
 import { describeLostTunnel } from './tunnel/state.ts';
-import { createRuntimeState, type DockerRuntimeState, embeddedImage, ensureRouter, startUnit } from './units.ts';
+import {
+  createRuntimeState,
+  type DockerRuntimeState,
+  embeddedImage,
+  ensureRouter,
+  startUnit,
+  updateExistingRouter,
+} from './units.ts';
 import { watchUnits } from './watch.ts';
 
 /** Runs each node in a Docker engine: as a container, or as several that share a network. */
@@ -103,6 +110,8 @@ export function createDockerRuntime(options: RuntimeOptions): Runtime {
     },
     openPorts: (plan, limits) => openClusterPorts(runtimeState, plan, limits),
     ensureRouter: (plan) => ensureRouter(runtimeState, plan),
+    updateRouter: (plan) => updateExistingRouter(runtimeState, plan),
+    fetchListInForce: (router) => engine.with((docker) => fetchListInForce(docker, router)),
     inspectRouter: (router) => engine.with((docker) => inspectRouter(docker, router)),
     assertCanIsolate: (settings) => assertCanIsolate(engine, settings),
     hasIsolatedNetwork: (cluster) => engine.with((docker) => hasIsolatedNetwork(docker, cluster)),

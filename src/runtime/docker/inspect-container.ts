@@ -10,6 +10,8 @@ export interface InspectedContainer extends StartedContainer {
   restart: string | undefined;
   /** From its label. */
   cluster: string | undefined;
+  /** When its last run has ended, by the engine's clock. */
+  finishedAt: string;
 }
 
 export async function inspectContainer(docker: Docker, name: string): Promise<InspectedContainer | undefined> {
@@ -18,7 +20,8 @@ export async function inspectContainer(docker: Docker, name: string): Promise<In
   const { Id, State, Config, HostConfig } = found;
   const { [labels.configHash]: hash, [labels.cluster]: cluster } = Config.Labels;
   const restart = HostConfig.RestartPolicy?.Name;
-  return { id: Id, state: State.Status, hash, cluster, restart, startedAt: State.StartedAt, pid: State.Pid };
+  const { Status: state, StartedAt: startedAt, FinishedAt: finishedAt, Pid: pid } = State;
+  return { id: Id, state, hash, cluster, restart, startedAt, finishedAt, pid };
 }
 
 /** Whether a container has lost its network for good. @param holder the container whose network it joined */

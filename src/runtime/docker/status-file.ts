@@ -29,7 +29,7 @@ export async function readStatus(docker: Docker, container: string): Promise<Num
 }
 
 /** Whether the file was replaced while it was being read. */
-function isTorn(error: unknown): boolean {
+export function isTorn(error: unknown): boolean {
   return error instanceof SyntaxError || /Unexpected end of data|Premature close/.test(messageOf(error));
 }
 

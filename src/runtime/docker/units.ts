@@ -2,6 +2,7 @@ import type Docker from 'dockerode';
 import { withResolvers } from '#support/async/promises';
 import { noProgress, type Progress } from '#support/logging/progress';
 import { migrateAgentFolder } from '../../compatibility/agent-folder.ts';
+import { routerName } from '../../components/docker-names.ts';
 import { nodeOf } from '../../topology/services.ts';
 import type { ClusterPlan, NodePlan, UnitPlan } from '../../topology/types.ts';
 import type { StatePaths } from '../paths.ts';
@@ -12,8 +13,9 @@ import type { DockerEngine } from './engine/engine.ts';
 import { startError } from './engine/errors.ts';
 import type { ImageOptions } from './images/embedded-image.ts';
 import { ensureEmbeddedImage } from './images/ensure-embedded.ts';
+import { inspectContainer } from './inspect-container.ts';
 import { type Holder, startContainer, stopOrphanedTasks } from './lifecycle.ts';
-import { routerContainer, startRouter } from './network/router.ts';
+import { routerContainer, startRouter, updateRouter } from './network/router.ts';
 import { fillProgramsVolume } from './programs.ts';
 import { readUnhashedFiles } from './secrets.ts';
 
@@ -113,6 +115,14 @@ export async function ensureRouter(runtimeState: DockerRuntimeState, plan: Clust
       runtimeState.routerStart = undefined;
     });
   await runtimeState.routerStart;
+}
+
+/** Gives the router the plan's settings. A cluster that has no router yet gets one when its nodes start. */
+export async function updateExistingRouter(runtimeState: DockerRuntimeState, plan: ClusterPlan): Promise<void> {
+  const [{ engine }, { router }] = [runtimeState, plan];
+  if (!router || !(await engine.with((docker) => inspectContainer(docker, routerName(plan.name))))) return;
+  const spec = routerContainer(await createContainerContext(runtimeState, plan), router);
+  await engine.with((docker) => updateRouter(docker, spec, router));
 }
 
 /** A start may replace a stopped container, and leaves a running one alone. */

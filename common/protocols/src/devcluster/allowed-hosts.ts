@@ -25,7 +25,7 @@ export function parseAllowedHosts(entries: readonly string[]): AllowedHost[] {
 }
 
 /** Selects the entries for a name or an address, whatever their ports are. A name isn't resolved. */
-export function selectEntriesFor(entries: readonly AllowedHost[], host: string): AllowedHost[] {
+export function selectEntriesFor<Entry extends AllowedHost>(entries: readonly Entry[], host: string): Entry[] {
   const isAddress = /^[\d.]+$/.test(host);
   return entries.filter(({ pattern, addresses }) => {
     if (addresses) return rangeContains(addresses, host);

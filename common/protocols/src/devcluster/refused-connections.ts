@@ -10,6 +10,8 @@ export interface RefusedConnection {
   host: string;
   port: number;
   protocol: 'tcp' | 'udp';
+  /** Is set if the host is listed or has an alias, so the task must have kept an address from an earlier look-up. */
+  isAddressOutdated?: true;
   /** The name of the node from whose network the connections came, or else the address of a container. */
   source: string;
   /** The tasks that may have had the source's address at the time. */

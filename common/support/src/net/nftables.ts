@@ -24,11 +24,13 @@ const messageTypes = {
   deleteTable: 0xa02,
   addChain: 0xa03,
   addRule: 0xa06,
+  deleteRules: 0xa08,
 };
 const ipv4Family = 2;
 const hooks = { prerouting: 0, input: 1, forward: 2, output: 3, postrouting: 4 };
 const registers = { verdict: 0, data: 1 };
 const operators = { '==': 0, '!=': 1, '<=': 3, '>=': 5 };
+const connectionKeys = { state: 0, direction: 1, mark: 3 };
 const verdicts = { drop: 0, accept: 1, jump: -3 };
 
 /** Fields of a packet. Header 1 is that of IP, and header 2 that of TCP, UDP or ICMP. */
@@ -58,6 +60,12 @@ export function encodeFurtherRules(chainName: string, rules: readonly Rule[]): B
   return encodeTransaction(rules.map((rule) => encodeRule(chainName, rule)));
 }
 
+/** Encodes one transaction, which replaces the rules of an existing chain. */
+export function encodeReplacedRules(chainName: string, rules: readonly Rule[]): Buffer {
+  const deletion = encodeMessage('deleteRules', [table, [2, chainName]]);
+  return encodeTransaction([deletion, ...rules.map((rule) => encodeRule(chainName, rule))]);
+}
+
 export function matchField(field: keyof typeof fields, operator: keyof typeof operators, value: number): Rule {
   const { header, offset, length } = fields[field];
   return [
@@ -72,13 +80,33 @@ export function matchRange(field: keyof typeof fields, first: number, last: numb
 
 /** Is `ct state established,related` in nft's syntax. The state's bits have the machine's byte order. */
 export function matchKnownConnection(): Rule {
-  const stateKey = 0;
   const [establishedOrRelated, zero] = [Buffer.of(0b110, 0, 0, 0), Buffer.alloc(4)];
   const maskAndXor = [numberAttributes(establishedOrRelated), numberAttributes(zero)];
   return [
-    buildExpression('ct', registers.data, stateKey),
+    buildExpression('ct', registers.data, connectionKeys.state),
     buildExpression('bitwise', registers.data, registers.data, zero.length, ...maskAndXor),
     compareData('!=', zero),
+  ];
+}
+
+/** Is `ct direction reply` in nft's syntax. */
+export function matchReply(): Rule {
+  return [buildExpression('ct', registers.data, connectionKeys.direction), compareData('==', Buffer.of(1))];
+}
+
+/** Matches the packets of both directions, once `markConnection` has given their connection this mark. */
+export function matchConnectionMark(mark: number): Rule {
+  return [buildExpression('ct', registers.data, connectionKeys.mark), compareData('==', encodeNumber(mark, 4))];
+}
+
+export function markConnection(mark: number): Rule {
+  const [key, sourceRegister]: [Attribute, Attribute] = [
+    [2, connectionKeys.mark],
+    [4, registers.data],
+  ];
+  return [
+    buildExpression('immediate', registers.data, numberAttributes(encodeNumber(mark, 4))),
+    [1, numberAttributes('ct', [key, sourceRegister])],
   ];
 }
 

@@ -1,7 +1,7 @@
 // The router of an isolated cluster, as a program of its own. When it ends, so does its container's network, and nothing
 // leaves the cluster.
 import { writeSync } from 'node:fs';
-import type { RouterProgramSpec, RouterStatus } from '#protocols/devcluster/router';
+import type { RouterProgramSpec, RouterSettings, RouterStatus } from '#protocols/devcluster/router';
 import { createScope } from '#support/async/scope';
 import { messageOf } from '#support/errors';
 import { createLogger } from '#support/logging/logger';
@@ -12,6 +12,7 @@ import { openJournal } from './journal.ts';
 import { connectToKernel } from './kernel.ts';
 import { startRefusalLog } from './refusals.ts';
 import { startRouter } from './router.ts';
+import { readSettingsInForce, watchRequests, writeSettingsInForce } from './settings-files.ts';
 
 function printStatus(status: RouterStatus): void {
   writeSync(2, `${JSON.stringify(status)}\n`);
@@ -30,14 +31,22 @@ async function runRouter(args: readonly string[]): Promise<void> {
   const log = createLogger(createLogStream(1).write, 'router');
   const scope = createScope();
   const kernel = connectToKernel(scope, () => giveUp("Perl doesn't run in the nodes' image"));
-  try {
-    const journal = openJournal(spec.journalFile, bootId() ?? '');
-    await startRouter(spec, { kernel, journal, refusals: await startRefusalLog(spec, { scope, log }), scope, log });
-  } catch (error) {
-    giveUp(messageOf(error));
-  }
-  log.info('the list is in force', { entries: spec.allowed.length });
+  const { settingsFolder } = spec;
+  const first = { ...spec, ...(settingsFolder && readSettingsInForce(settingsFolder)) };
+  const journal = openJournal(spec.journalFile, bootId() ?? '');
+  const refusals = await startRefusalLog(first, { scope, log });
+  const router = await startRouter(first, { kernel, journal, refusals, scope, log });
+  const reportSettings = (settings: RouterSettings) => {
+    if (settingsFolder) writeSettingsInForce(settingsFolder, settings);
+    log.info('the list is in force', { entries: settings.allowed.length });
+  };
+  reportSettings(first);
   printStatus({});
+  if (!settingsFolder) return;
+  for await (const settings of watchRequests(settingsFolder)) {
+    await router.applySettings(settings);
+    reportSettings(settings);
+  }
 }
 
-void runRouter(process.argv.slice(2));
+runRouter(process.argv.slice(2)).catch((error) => giveUp(messageOf(error)));

@@ -1,6 +1,7 @@
 // Keeps the refused connections, each with the tasks that may have opened it.
 import type { RefusedConnection } from '#protocols/devcluster/refused-connections';
-import type { RouterSpec } from '#protocols/devcluster/router';
+import type { RouterSettings } from '#protocols/devcluster/router';
+import { isReachable } from './policy.ts';
 import { findSuspectsAtAddress, findSuspectsOnNode } from './suspects.ts';
 import type { TaskSpan } from './task-spans.ts';
 
@@ -13,8 +14,12 @@ export interface Refusal {
   protocol: 'tcp' | 'udp';
 }
 
+type RefusalSettings = Pick<RouterSettings, 'allowed' | 'aliases' | 'nodes'>;
+
 export interface RefusalList {
   add(refusal: Refusal, at: number): void;
+  /** Forgets the refusals of the hosts that these settings newly list, or give an alias. */
+  applySettings(settings: RefusalSettings): void;
   /** Whether a refusal up to this time still waits for its tasks. */
   hasPending(until: number): boolean;
   /**
@@ -32,7 +37,8 @@ export const maxEntries = 500;
 /** A refusal waits this long for a task that is starting, or for a master. */
 export const maxWaitMs = 5000;
 
-export function createRefusalList(nodes: RouterSpec['nodes']): RefusalList {
+export function createRefusalList(firstSettings: RefusalSettings): RefusalList {
+  let settings = firstSettings;
   let pending: (Refusal & { at: number })[] = [];
   const entries = new Map<string, RefusedConnection>();
   const store = ({ at, host, port, protocol }: Refusal & { at: number }, source: string, spans: TaskSpan[]) => {
@@ -47,12 +53,19 @@ export function createRefusalList(nodes: RouterSpec['nodes']): RefusalList {
     add(refusal, at) {
       if (pending.push({ ...refusal, at }) > maxEntries) pending.shift();
     },
+    applySettings(next) {
+      const isSolved = (refusal: Pick<Refusal, 'host' | 'port'>) =>
+        isReachable(next, refusal) && !isReachable(settings, refusal);
+      pending = pending.filter((refusal) => !isSolved(refusal));
+      for (const [key, entry] of entries) if (isSolved(entry)) entries.delete(key);
+      settings = next;
+    },
     hasPending: (until) => pending.some(({ at }) => at <= until),
     attribute(spans, readAt) {
       const waiting: typeof pending = [];
       for (const refusal of pending) {
         const { client, at } = refusal;
-        const node = nodes.find(({ address }) => address === client);
+        const node = settings.nodes.find(({ address }) => address === client);
         const { tasks, isFinal } = (node ? findSuspectsOnNode : findSuspectsAtAddress)(spans ?? [], client, at);
         const isSettled = spans !== undefined && isFinal && at <= readAt;
         if (isSettled || readAt - at >= maxWaitMs) store(refusal, node?.name ?? client, tasks);
@@ -60,6 +73,7 @@ export function createRefusalList(nodes: RouterSpec['nodes']): RefusalList {
       }
       pending = waiting;
     },
-    list: () => [...entries.values()],
+    list: () =>
+      [...entries.values()].map((each) => (isReachable(settings, each) ? { ...each, isAddressOutdated: true } : each)),
   };
 }

@@ -3,7 +3,7 @@
 
 import { createServer } from 'node:http';
 import { type RefusedConnection, refusedConnectionsPath } from '#protocols/devcluster/refused-connections';
-import { type RouterSpec, routerPort } from '#protocols/devcluster/router';
+import { type RouterSettings, type RouterSpec, routerPort } from '#protocols/devcluster/router';
 import { sleep } from '#support/async/retry';
 import type { Scope } from '#support/async/scope';
 import type { Logger } from '#support/logging/logger';
@@ -14,6 +14,7 @@ import { listTaskSpans, type MasterState, type TaskSpan } from './task-spans.ts'
 export interface RefusalLog {
   /** Is called at most once a second for each client, host and port. */
   record(refusal: Refusal): void;
+  applySettings(settings: RouterSettings): void;
 }
 
 /** A master forgets the tasks that have ended, so the waiting refusals are attributed this often in any case. */
@@ -21,16 +22,21 @@ const attributionIntervalMs = 10_000;
 /** A response waits this long for tasks that are starting, since a failed job asks only once. */
 const responseDelay = { maxMs: 400, stepMs: 100 };
 const masterTimeoutMs = 2000;
+/** The log gets at most this many refusals in each interval, since an app may retry for days. */
+const logLimit = { lines: 20, intervalMs: 60_000 };
 
 export async function startRefusalLog(
-  { address, nodes, masters }: Pick<RouterSpec, 'address' | 'nodes' | 'masters'>,
+  spec: RouterSettings & Pick<RouterSpec, 'address'>,
   { scope, log, port = routerPort }: { scope: Scope; log: Logger; port?: number },
 ): Promise<RefusalLog> {
-  const refusals = createRefusalList(nodes);
+  let settings: RouterSettings = spec;
+  const refusals = createRefusalList(settings);
+  const logged = new Set<string>();
+  scope.defer(systemClock.every(logLimit.intervalMs, () => logged.clear()));
   let attribution: Promise<void> | undefined;
   const attribute = () => {
     const readAt = Date.now();
-    attribution ??= fetchTaskSpans(masters).then((spans) => {
+    attribution ??= fetchTaskSpans(settings.masters).then((spans) => {
       attribution = undefined;
       refusals.attribute(spans, readAt);
     });
@@ -51,13 +57,27 @@ export async function startRefusalLog(
     response.writeHead(200, { 'Content-Type': 'application/json' }).end(body);
   });
   scope.defer(() => void server.close().closeAllConnections());
-  await new Promise<void>((resolve, reject) => server.once('error', reject).listen(port, address, resolve));
+  await new Promise<void>((resolve, reject) => server.once('error', reject).listen(port, spec.address, resolve));
   return {
     record(refusal) {
-      log.info('a connection was refused', { ...refusal });
+      if (isNodesLookup(settings, refusal)) return;
       refusals.add(refusal, Date.now());
+      const key = JSON.stringify(refusal);
+      if (logged.size >= logLimit.lines || logged.has(key)) return;
+      logged.add(key);
+      log.info('a connection was refused', { ...refusal });
+    },
+    applySettings(next) {
+      settings = next;
+      refusals.applySettings(next);
     },
   };
+}
+
+/** A node that `up` has yet to restart may ask a nameserver directly, which is no app's fault. */
+function isNodesLookup({ nodes, nameservers }: RouterSettings, { client, host, port }: Refusal): boolean {
+  const isToNameserver = nameservers.some((each) => each.host === host && each.port === port);
+  return isToNameserver && nodes.some(({ address }) => address === client);
 }
 
 /** Only the leading master responds with its state, since the others redirect. @returns undefined if none does */

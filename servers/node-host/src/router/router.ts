@@ -1,17 +1,18 @@
 // Starts the router: it installs its rules, and only then becomes the gateway of the cluster's network.
 import { readFileSync } from 'node:fs';
-import { hostGatewayName, type RouterSpec } from '#protocols/devcluster/router';
+import { hostGatewayName, type RouterSettings, type RouterSpec } from '#protocols/devcluster/router';
 import type { Scope } from '#support/async/scope';
 import { messageOf } from '#support/errors';
 import type { Logger } from '#support/logging/logger';
-import { startDnsProxies } from './dns-proxies.ts';
+import { systemClock } from '#support/time/clock';
+import { createDnsProxies } from './dns-proxies.ts';
+import { createFirewall, type Firewall } from './firewall.ts';
 import type { Journal } from './journal.ts';
 import type { Kernel } from './kernel.ts';
-import { createLookups } from './lookups.ts';
-import { listEntriesInForce, listFixedOpenings } from './policy.ts';
+import { listEntriesInForce } from './policy.ts';
 import type { RefusalLog } from './refusals.ts';
 import { checkDefaultRoute, encodeTakeover } from './routes.ts';
-import { encodeClosedRouter, encodeOpenings, type Opening } from './rules.ts';
+import { encodeClosedRouter } from './rules.ts';
 
 interface RouterDependencies {
   kernel: Kernel;
@@ -22,45 +23,57 @@ interface RouterDependencies {
   readFile?: (path: string) => string;
 }
 
+export interface Router {
+  /** @throws like `startRouter` */
+  applySettings(settings: RouterSettings): Promise<void>;
+}
+
+const expiryIntervalMs = 60_000;
+const journalIntervalMs = 1000;
+
 /** @throws an error whose message says, as a clause, why the list can't be enforced */
-export async function startRouter(spec: RouterSpec, dependencies: RouterDependencies): Promise<void> {
+export async function startRouter(spec: RouterSpec, dependencies: RouterDependencies): Promise<Router> {
   const { kernel, journal, refusals, readFile = (path) => readFileSync(path, 'utf8') } = dependencies;
   const route = checkDefaultRoute(readFile('/proc/net/route'), spec.gateway);
   if ('problem' in route) throw new Error(route.problem);
-  const entries = listEntriesInForce(spec, findHostGateway(readFile('/etc/hosts')));
-  const lookups = createLookups(entries, createOpener(kernel), journal);
-  await startDnsProxies(spec, lookups, dependencies);
-  const send = async (subsystem: Parameters<Kernel['send']>[0], messages: readonly Buffer[]) => {
-    for (const message of messages) await kernel.send(subsystem, message);
+  const hostGateway = findHostGateway(readFile('/etc/hosts'));
+  const firewall = createFirewall((transaction) => kernel.send('netfilter', transaction), journal.earlier);
+  const setNameservers = createDnsProxies(spec.address, firewall, dependencies);
+  const explainRules = explainFailure('the rules, which need nf_tables with NAT, `ct mark`, `reject` and `log`');
+  const applySettings = async (settings: RouterSettings) => {
+    await firewall.applyList(listEntriesInForce({ ...spec, ...settings }, hostGateway)).catch(explainRules);
+    refusals.applySettings(settings);
+    await setNameservers(settings.nameservers);
   };
   await Promise.all([
-    send('netfilter', [encodeClosedRouter(spec), ...encodeOpenings(listFixedOpenings(entries))]).catch(
-      explainFailure('the rules, which need nf_tables with NAT, `reject` and `log`'),
-    ),
+    kernel.send('netfilter', encodeClosedRouter(spec)).catch(explainRules),
     kernel
-      .watchRefusals(({ address, ...packet }) => refusals.record({ ...packet, host: lookups.nameAddress(address) }))
+      .watchRefusals(({ address, ...packet }) => refusals.record({ ...packet, host: firewall.nameAddress(address) }))
       .catch(explainFailure('nfnetlink_log')),
   ]);
-  await lookups.restoreEarlier();
+  await applySettings(spec);
   const deviceIndex = Number(readFile(`/sys/class/net/${route.device}/ifindex`));
-  await send('route', encodeTakeover(spec, deviceIndex)).catch(explainFailure("the router's address"));
+  for (const message of encodeTakeover(spec, deviceIndex))
+    await kernel.send('route', message).catch(explainFailure("the router's address"));
+  scheduleMaintenance(firewall, dependencies);
+  return { applySettings };
+}
+
+function scheduleMaintenance(firewall: Firewall, { journal, scope, log }: RouterDependencies): void {
+  let saved = journal.earlier;
+  const saveJournal = () => {
+    if (saved === firewall.listResolutions()) return;
+    saved = firewall.listResolutions();
+    journal.save(saved);
+  };
+  const closeExpired = () => firewall.closeExpired().catch((error) => log.warn("addresses can't be closed", { error }));
+  scope.defer(systemClock.every(journalIntervalMs, saveJournal));
+  scope.defer(systemClock.every(expiryIntervalMs, () => void closeExpired()));
 }
 
 function findHostGateway(hostsFile: string): string[] {
   const rows = hostsFile.split('\n').map((line) => line.split(/\s+/));
   return rows.flatMap(([address = '', ...names]) => (names.includes(hostGatewayName) ? address : []));
-}
-
-/** An address stays open while the router runs, since programs keep addresses for longer than a nameserver allows. */
-function createOpener(kernel: Kernel): (opening: Opening) => Promise<void> {
-  const requests = new Map<string, Promise<void>>();
-  return (opening) => {
-    const key = JSON.stringify(opening);
-    const request = requests.get(key) ?? kernel.send('netfilter', encodeOpenings([opening])[0]!);
-    requests.set(key, request);
-    request.catch(() => requests.delete(key));
-    return request;
-  };
 }
 
 function explainFailure(what: string): (error: unknown) => never {

@@ -1,9 +1,9 @@
 // Reads and changes the routes of the router's container. Sources: proc(5) and rtnetlink(7).
 import type { RouterSpec } from '#protocols/devcluster/router';
 import { formatIPv4, parseIPv4 } from '#support/net/ipv4';
-import { encodeNetlinkMessage, netlinkFlags } from '#support/net/netlink-message';
+import { type Attribute, encodeNetlinkMessage, netlinkFlags } from '#support/net/netlink-message';
 
-const messageTypes = { addAddress: 20, addRoute: 24 };
+const messageTypes = { changeDevice: 19, addAddress: 20, addRoute: 24 };
 const ipv4Family = 2;
 
 /**
@@ -20,7 +20,7 @@ export function checkDefaultRoute(routeTable: string, gateway: string): { device
   return { problem: `Docker routes the cluster's containers through ${actual ?? 'no gateway'} instead of the router` };
 }
 
-/** Encodes the requests that send the router's own packets to the uplink, and that then make it the gateway. */
+/** Encodes the requests that let the router forward packets, send them to the uplink, and then make it the gateway. */
 export function encodeTakeover(
   { gateway, uplink }: Pick<RouterSpec, 'gateway' | 'uplink'>,
   deviceIndex: number,
@@ -32,7 +32,22 @@ export function encodeTakeover(
   singleAddress.writeUInt32LE(deviceIndex, 4);
   const [nextHopAttribute, localAddressAttribute] = [5, 2];
   return [
+    encodeForwarding(deviceIndex),
     encodeNetlinkMessage(messageTypes.addRoute, flags, defaultRoute, [[nextHopAttribute, parseIPv4(uplink)!]]),
     encodeNetlinkMessage(messageTypes.addAddress, flags, singleAddress, [[localAddressAttribute, parseIPv4(gateway)!]]),
   ];
+}
+
+/**
+ * The container starts without forwarding, since the kernel would never masquerade a connection that it has forwarded
+ * before the rules were there. A container can't write to /proc/sys, so netlink changes the device's setting.
+ */
+function encodeForwarding(deviceIndex: number): Buffer {
+  const device = Buffer.alloc(16);
+  device.writeUInt32LE(deviceIndex, 4);
+  const [familySettingsAttribute, configurationAttribute, forwardingSetting] = [26, 1, 1];
+  const configuration: Attribute = [configurationAttribute, [[forwardingSetting, Buffer.of(1, 0, 0, 0)]]];
+  return encodeNetlinkMessage(messageTypes.changeDevice, 0, device, [
+    [familySettingsAttribute, [[ipv4Family, [configuration]]]],
+  ]);
 }

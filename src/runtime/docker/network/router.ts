@@ -2,7 +2,13 @@
 import { posix } from 'node:path';
 import type Docker from 'dockerode';
 import type { ContainerCreateOptions } from 'dockerode';
-import { hostGatewayName, type RouterSpec, type RouterStatus } from '#protocols/devcluster/router';
+import {
+  hostGatewayName,
+  type RouterSettings,
+  type RouterSpec,
+  type RouterStatus,
+  selectRouterSettings,
+} from '#protocols/devcluster/router';
 import { retry } from '#support/async/retry';
 import { labels, networkName, routerName } from '../../../components/docker-names.ts';
 import { createIsolationError } from '../../../config/isolation.ts';
@@ -18,25 +24,31 @@ import {
   passSettingsByVariable,
 } from '../container-specs.ts';
 import { busyEngineMs } from '../engine/engine.ts';
+import { ignoreStatuses } from '../engine/errors.ts';
 import { createLineReader } from '../engine/log-stream.ts';
 import { imagePaths } from '../images/embedded-image.ts';
 import { containerState } from '../inspect.ts';
-import { inspectContainer } from '../inspect-container.ts';
+import { type InspectedContainer, inspectContainer } from '../inspect-container.ts';
 import { startContainer } from '../lifecycle.ts';
+import { fetchFirstSettings, fetchSettingsInForce, sendSettings } from './router-settings.ts';
 
 /** The capability and the kernel's settings only reach the router's own network namespace. */
 export function routerContainer(context: ContainerContext, router: RouterSpec): ContainerSpec {
   const network = networkName(router.cluster);
-  const { Cmd, Env = [] } = passSettingsByVariable({ ...router, journalFile: containerPaths.routerJournal });
+  const paths = { journalFile: containerPaths.routerJournal, settingsFolder: containerPaths.routerSettings };
+  const passSettings = (settings: RouterSettings) => {
+    const { Cmd, Env = [] } = passSettingsByVariable({ ...router, ...selectRouterSettings(settings), ...paths });
+    // The official Node.js image has a Perl of its own. Perl warns of any locale that the image lacks.
+    return { Cmd, Env: [...Env, 'LC_ALL=C', `PATH=${posix.dirname(imagePaths.perl)}:/usr/bin`] };
+  };
   // Containers remember the gateway's hardware address, so a new router needs the same one.
   const octets = router.address.split('.').map((octet) => Number(octet).toString(16).padStart(2, '0'));
   const MacAddress = ['02', '42', ...octets].join(':');
   const options: ContainerCreateOptions = {
     Image: context.embeddedImage,
     Entrypoint: [imagePaths.node, '--v8-pool-size=1', '--max-semi-space-size=1', imagePaths.router],
-    Cmd,
-    // The official Node.js image has a Perl of its own. Perl warns of any locale that the image lacks.
-    Env: [...Env, 'LC_ALL=C', `PATH=${posix.dirname(imagePaths.perl)}:/usr/bin`],
+    // The hash lacks the settings that a running router can change.
+    ...passSettings({ allowed: [], nameservers: [], nodes: [], masters: [] }),
     MacAddress,
     HostConfig: {
       ...commonHostConfig(),
@@ -45,34 +57,54 @@ export function routerContainer(context: ContainerContext, router: RouterSpec): 
       CapAdd: ['NET_ADMIN'],
       Mounts: [forwarderMount(context.plan)],
       ExtraHosts: [`${hostGatewayName}:host-gateway`],
-      // With a rate limit, most refused datagrams would get no error.
-      Sysctls: { 'net.ipv4.ip_forward': '1', 'net.ipv4.icmp_ratelimit': '0' },
+      // The router turns forwarding on by itself. With a rate limit, most refused datagrams would get no error.
+      Sysctls: { 'net.ipv4.ip_forward': '0', 'net.ipv4.icmp_ratelimit': '0' },
     },
     NetworkingConfig: { EndpointsConfig: { [network]: { IPAMConfig: { IPv4Address: router.address }, MacAddress } } },
   };
-  return finishContainerSpec(context, routerName(router.cluster), options, [], { [labels.kind]: 'router' });
+  const spec = finishContainerSpec(context, routerName(router.cluster), options, [], { [labels.kind]: 'router' });
+  return { ...spec, options: { ...spec.options, ...passSettings(router) } };
 }
 
 /**
- * Resolves once the router's list is in force. A router that doesn't run as specified is replaced, so that its log has no
- * status of an earlier run.
+ * Resolves once the router enforces a list. An existing router keeps its program and its list, which only `up` changes.
  * @throws DevclusterError CANNOT_ISOLATE
  */
 export async function startRouter(docker: Docker, spec: ContainerSpec): Promise<void> {
-  const existing = await inspectContainer(docker, spec.name);
-  const isOwn = existing?.cluster === spec.options.Labels?.[labels.cluster];
-  const isCurrent = existing?.state === 'running' && existing.hash === spec.hash;
-  if (existing && isOwn && !isCurrent) await removeContainer(docker.getContainer(existing.id));
-  if (!isOwn || !isCurrent) await startContainer(docker, spec, new Set());
-  const { problem } = await waitForStatus(docker, spec.name);
+  const existing = await inspectOwnRouter(docker, spec);
+  if (existing?.state === 'running' && (await fetchSettingsInForce(docker, spec.name))) return;
+  if (existing?.state === 'paused') await ignoreStatuses(docker.getContainer(existing.id).unpause(), 409);
+  if (existing?.state !== 'running')
+    await startContainer(docker, { ...spec, hash: existing?.hash ?? spec.hash }, new Set());
+  // A router that Docker keeps restarting has said why in its last run.
+  const hadEnded = existing?.state === 'exited';
+  const { problem } = await waitForStatus(docker, spec.name, hadEnded ? Date.parse(existing.finishedAt) / 1000 : 0);
   if (problem === undefined) return;
   throw createIsolationError(problem, 'Use Docker Engine 20.10 or later, with a kernel that has nftables');
 }
 
-async function waitForStatus(docker: Docker, name: string): Promise<RouterStatus> {
+/**
+ * Gives an existing router these settings. One that doesn't run as specified, or that doesn't confirm them, is replaced.
+ * @throws DevclusterError CANNOT_ISOLATE
+ */
+export async function updateRouter(docker: Docker, spec: ContainerSpec, settings: RouterSettings): Promise<void> {
+  const existing = await inspectOwnRouter(docker, spec);
+  const isCurrent = existing?.state === 'running' && existing.hash === spec.hash;
+  if (isCurrent && (await sendSettings(docker, spec.name, settings))) return;
+  if (existing) await removeContainer(docker.getContainer(existing.id));
+  await startRouter(docker, spec);
+}
+
+async function inspectOwnRouter(docker: Docker, spec: ContainerSpec): Promise<InspectedContainer | undefined> {
+  const existing = await inspectContainer(docker, spec.name);
+  return existing?.cluster === spec.options.Labels?.[labels.cluster] ? existing : undefined;
+}
+
+/** @param since the time in seconds since 1970 before which the log is that of an earlier run */
+async function waitForStatus(docker: Docker, name: string, since: number): Promise<RouterStatus> {
   const notReported = new Error('the router has not reported yet');
   const readStatus = async () => {
-    const output = await docker.getContainer(name).logs({ stdout: false, stderr: true, timestamps: true });
+    const output = await docker.getContainer(name).logs({ stdout: false, stderr: true, timestamps: true, since });
     const line = createLineReader()(output).findLast(({ text }) => text.startsWith('{'));
     if (!line) throw notReported;
     return JSON.parse(line.text) as RouterStatus;
@@ -84,8 +116,17 @@ async function waitForStatus(docker: Docker, name: string): Promise<RouterStatus
   });
 }
 
-export async function inspectRouter(docker: Docker, { cluster, allowed }: RouterSpec): Promise<RouterReport> {
-  const name = routerName(cluster);
-  const container = (await listClusterContainers(docker, cluster)).find((each) => each.name === name);
-  return { name, state: containerState(container), allowed };
+export async function inspectRouter(docker: Docker, router: RouterSpec): Promise<RouterReport> {
+  const name = routerName(router.cluster);
+  const [containers, allowed] = await Promise.all([
+    listClusterContainers(docker, router.cluster),
+    fetchListInForce(docker, router),
+  ]);
+  return { name, state: containerState(containers.find((each) => each.name === name)), allowed };
+}
+
+/** Returns the list that the router enforces, or with which it would start. A missing router would get the planned one. */
+export async function fetchListInForce(docker: Docker, planned: RouterSpec): Promise<readonly string[]> {
+  const name = routerName(planned.cluster);
+  return ((await fetchSettingsInForce(docker, name)) ?? (await fetchFirstSettings(docker, name)) ?? planned).allowed;
 }

@@ -44,7 +44,10 @@ function createIsolatingRuntime(): FakeRuntime {
       return remove(cluster, options);
     },
     async ensureRouter({ router }) {
-      if (router) Object.assign(engine, { router: 'running', allowed: router.allowed });
+      if (router) Object.assign(engine, { router: 'running', allowed: engine.allowed ?? router.allowed });
+    },
+    async updateRouter({ router }) {
+      if (engine.router) Object.assign(engine, { router: 'running', allowed: router!.allowed });
     },
     inspectRouter: async ({ allowed }) => ({ name: 'router', state: engine.router ?? 'failed', allowed }),
     hasIsolatedNetwork: async () => engine.isNetworkIsolated,
@@ -163,7 +166,7 @@ describe('up', () => {
 
   it("keeps the stored list if the router can't take the new one", async () => {
     await bringUp('[db]');
-    runtime.ensureRouter = () => Promise.reject(new Error('interrupted'));
+    runtime.updateRouter = () => Promise.reject(new Error('interrupted'));
     await expect(bringUp('[]')).rejects.toThrow('interrupted');
     expect((await fetchClusterStatus(context, 'test')).router?.allowed).toEqual(['db']);
   });

@@ -23,7 +23,13 @@ async function startRouter(host: string): Promise<string> {
   const scope = createScope();
   cleanUps.push(() => scope.close());
   const nodes = [{ name: 'node-1', address: '10.0.0.11' }];
-  const spec = { address: '127.0.0.1', nodes, masters: masters.map(({ address }) => `http://${address}`) };
+  const spec = {
+    allowed: [],
+    nameservers: [],
+    address: '127.0.0.1',
+    nodes,
+    masters: masters.map(({ address }) => `http://${address}`),
+  };
   const refusals = await startRefusalLog(spec, { scope, log: noLogger, port });
   refusals.record({ client: '10.0.0.11', host, port: 443, protocol: 'tcp' });
   return `http://127.0.0.1:${port}`;

@@ -1,18 +1,43 @@
 // Three network namespaces as Docker sets them up for an isolated cluster: its machine with a bridge, the router, and a task.
 import { type ChildProcess, execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { buildSync } from 'esbuild';
-import { onTestFinished } from 'vitest';
-import { hostGatewayName, type RouterProgramSpec, type RouterStatus } from '#protocols/devcluster/router';
+import { expect, onTestFinished } from 'vitest';
+import {
+  hostGatewayName,
+  locateDnsProxy,
+  type RouterProgramSpec,
+  type RouterStatus,
+  routerFiles,
+} from '#protocols/devcluster/router';
+import { valueOr } from '#support/errors';
 import { connectScript, nameserver, readOutcomes, startMockProduction } from '#test/support/mock-production';
 
 const addresses = { subnet: '10.9.0.0/24', uplink: '10.9.0.1', address: '10.9.0.3', gateway: '10.9.0.4' };
 export const routerAddress = addresses.address;
+
+/** Stands in for Mesos-DNS, since a resolver only asks port 53. */
+const dnsRelayScript = `const [host, port] = process.argv.slice(1), server = dgram.createSocket('udp4');
+  server.on('message', (query, from) =>
+    dgram.createSocket('udp4').on('message', (reply) => server.send(reply, from.port, from.address)).send(query, +port, host));
+  net.createServer((socket) => socket.pipe(net.connect(+port, host)).pipe(socket))
+    .listen(53, () => server.bind(53, () => console.log('ready')));`;
+
+const echoServerScript = `const [protocol, address] = process.argv.slice(1), socket = dgram.createSocket('udp4');
+  socket.on('message', (data, from) => socket.send(data, from.port, from.address));
+  if (protocol === 'udp') socket.bind(7000, address, () => console.log('ready'));
+  else net.createServer((each) => each.on('error', () => {}).pipe(each)).listen(7000, address, () => console.log('ready'));`;
+
+const echoClientScript = `const [protocol, address] = process.argv.slice(1);
+  const socket = protocol === 'tcp' ? new net.Socket() : dgram.createSocket('udp4');
+  for (const event of ['data', 'message']) socket.on(event, () => console.log('reached'));
+  socket.on('error', ({ code }) => console.log(code));
+  socket.connect(7000, address, () => process.stdin.on('data', (data) => (socket.write ?? socket.send).call(socket, data)));`;
 
 export interface RoutedNetwork {
   status: RouterStatus;
@@ -20,6 +45,12 @@ export interface RoutedNetwork {
   run(place: 'task' | 'machine', ...command: string[]): Promise<string>;
   /** Tries connections from the task. */
   connect(...ways: string[]): Promise<Record<string, string | undefined>>;
+  /** Resolves once the router has confirmed this list. */
+  changeList(allowed: readonly string[]): Promise<void>;
+  /** Kills the router's program, and starts it again with its first settings. */
+  restartRouter(): Promise<void>;
+  /** Connects the task to an echo server on the machine. @returns a function that sends a message, and gives the outcome */
+  holdConnection(protocol: 'tcp' | 'udp', address: string): Promise<() => Promise<string>>;
   /** Returns what the router has logged so far. */
   readLog(): string;
 }
@@ -58,6 +89,16 @@ export async function startRoutedNetwork(
   const run = async ({ prefix }: typeof machine, command: readonly string[]) =>
     (await promisify(execFile)('nsenter', [...prefix, ...command])).stdout;
   const runScript = (namespace: typeof machine, script: string) => run(namespace, ['sh', '-e', '-c', script]);
+  /** @returns a function that writes a line to the script, and reads its next one */
+  const startScript = ({ prefix }: typeof machine, script: string, ...args: string[]) => {
+    const child = spawn('nsenter', [...prefix, process.execPath, '-e', script, ...args]);
+    children.push(child);
+    const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
+    return async (): Promise<string> => {
+      child.stdin.write('\n');
+      return (await lines.next()).value;
+    };
+  };
   const replaceFile = (file: string, text: string) =>
     `echo '${text}' >'${folder}/${file}'; mount --bind '${folder}/${file}' /etc/${file}`;
 
@@ -70,9 +111,10 @@ export async function startRoutedNetwork(
       `ip address add ${address}/24 dev eth0; ip link set eth0 up; ip route add default via ${defaultRoute}`,
     );
   }
-  await runScript(task, replaceFile('resolv.conf', `nameserver ${nameserver}`));
+  await runScript(task, replaceFile('resolv.conf', 'nameserver 127.0.0.1'));
+  await startScript(task, dnsRelayScript, addresses.address, String(locateDnsProxy(0)))();
   await runScript(router, replaceFile('hosts', `${hostGateway}\t${hostGatewayName}`));
-  await runScript(router, 'cd /proc/sys/net/ipv4; echo 1 >ip_forward; echo 0 >icmp_ratelimit');
+  await runScript(router, 'cd /proc/sys/net/ipv4; echo 0 >ip_forward; echo 0 >icmp_ratelimit');
   onTestFinished(await startMockProduction(['nsenter', ...machine.prefix]));
 
   const nameservers = [{ host: nameserver, port: 53 }];
@@ -84,17 +126,45 @@ export async function startRoutedNetwork(
     nodes: [],
     masters: [],
     journalFile: join(folder, 'journal'),
+    settingsFolder: folder,
   };
   const command = [...router.prefix, process.execPath, bundleRouter(folder), '--variable', 'SPEC'];
-  const program = spawn('nsenter', command, { env: { ...process.env, LC_ALL: 'C', SPEC: JSON.stringify(spec) } });
-  children.push(program);
   let log = '';
-  program.stdout.on('data', (chunk) => {
-    log += chunk;
-  });
-  const [statusLine] = await once(createInterface({ input: program.stderr }), 'line');
+  const startProgram = async () => {
+    const child = spawn('nsenter', command, {
+      env: { ...process.env, LC_ALL: 'C', SPEC: JSON.stringify(spec) },
+      detached: true,
+    });
+    const kill = () => valueOr(() => process.kill(-child.pid!, 'SIGKILL'), false);
+    onTestFinished(() => void kill());
+    child.stdout.on('data', (chunk) => {
+      log += chunk;
+    });
+    const [statusLine] = await once(createInterface({ input: child.stderr }), 'line');
+    return { child, kill, status: JSON.parse(statusLine) };
+  };
+  let program = await startProgram();
   return {
-    status: JSON.parse(statusLine),
+    status: program.status,
+    async changeList(next) {
+      writeFileSync(join(folder, routerFiles.requested), JSON.stringify({ ...spec, allowed: next }));
+      await expect
+        .poll(() => JSON.parse(readFileSync(join(folder, routerFiles.inForce), 'utf8')).allowed)
+        .toEqual(next);
+    },
+    async restartRouter() {
+      program.kill();
+      await once(program.child, 'close');
+      await runScript(
+        router,
+        `ip address del ${addresses.gateway}/32 dev eth0; ip route replace default via ${defaultRoute}`,
+      );
+      program = await startProgram();
+    },
+    async holdConnection(protocol, address) {
+      await startScript(machine, echoServerScript, protocol, address)();
+      return startScript(task, echoClientScript, protocol, address);
+    },
     run: (place, ...words) => run(place === 'task' ? task : machine, words),
     connect: async (...ways) => readOutcomes(ways, await run(task, [process.execPath, '-e', connectScript, ...ways])),
     readLog: () => log,

@@ -53,6 +53,45 @@ describe.skipIf(none)("an isolated cluster's router", () => {
     });
   });
 
+  it.each([
+    ['tcp', 'ECONNRESET'],
+    ['udp', refused],
+  ] as const)('keeps a connection over %s until its host leaves the list', async (protocol, error) => {
+    const network = await startRoutedNetwork(['192.0.2.11']);
+    const send = await network.holdConnection(protocol, '192.0.2.11');
+    expect(await send()).toBe(reached);
+    for (const allowed of [['192.0.2.10', '192.0.2.11'], ['192.0.2.0/24']]) {
+      await network.changeList(allowed);
+      expect(await send()).toBe(reached);
+    }
+    await network.changeList(['192.0.2.10']);
+    expect(await send()).toBe(error);
+  });
+
+  it("applies a new list to the addresses that tasks have got, and closes a removed name's", async () => {
+    const network = await startRoutedNetwork(['api.example.org:443']);
+    await expectOutcomes(network, { 'tcp:api.example.org:443': reached });
+    await network.changeList(['api.example.org:5432']);
+    await expectOutcomes(network, { 'tcp:192.0.2.11:443': refused, 'tcp:192.0.2.11:5432': reached });
+    await network.changeList([]);
+    await expectOutcomes(network, { 'tcp:192.0.2.11:443': refused, 'tcp:192.0.2.11:5432': refused });
+  });
+
+  it('restarts with the last list that it has applied', async () => {
+    const network = await startRoutedNetwork(['192.0.2.10']);
+    await network.changeList(['192.0.2.11']);
+    await network.restartRouter();
+    await expectOutcomes(network, { 'tcp:192.0.2.10:443': refused, 'tcp:192.0.2.11:443': reached });
+  });
+
+  it('logs only a few of many refusals', async () => {
+    const network = await startRoutedNetwork([]);
+    await network.connect(...Array.from({ length: 40 }, (_, i) => `tcp:192.0.2.10:${i + 1}`));
+    await network.changeList(['192.0.2.11']);
+    await expect.poll(network.readLog).toContain('entries=1');
+    expect(network.readLog().match(/was refused/g)).toHaveLength(20);
+  });
+
   it("opens Docker's host-gateway", async () => {
     const network = await startRoutedNetwork([], { hostGateway: '192.0.2.66' });
     await expectOutcomes(network, { 'tcp:192.0.2.66:443': reached, 'tcp:192.0.2.11:443': refused });

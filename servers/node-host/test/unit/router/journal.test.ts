@@ -1,10 +1,10 @@
-import { appendFileSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { openJournal } from '../../../src/router/journal.ts';
 
-const api = { name: 'api.example.org', address: '192.0.2.1' };
+const resolutions = [{ name: 'a.org', address: '192.0.2.1', replacedAt: 5 }];
 
 function locateJournal(): string {
   const folder = mkdtempSync(join(tmpdir(), 'devcluster-journal-'));
@@ -12,23 +12,16 @@ function locateJournal(): string {
   return join(folder, 'journal');
 }
 
-it("doesn't let a name with a line break add another address", () => {
+it('hands its addresses on until the machine boots again', () => {
   const file = locateJournal();
-  openJournal(file, 'boot').record({ ...api, name: 'a\n192.0.2.66 api.example.org' });
-  expect(openJournal(file, 'boot').earlier).toEqual([]);
+  openJournal(file, 'first').save(resolutions);
+  expect(openJournal(file, 'first').earlier).toEqual(resolutions);
+  expect(openJournal(file, 'second').earlier).toEqual([]);
 });
 
-it('ignores a line that was cut short, whose name may be a listed one', () => {
+it("is empty if its file can't be read or written", () => {
   const file = locateJournal();
-  openJournal(file, 'boot').record(api);
-  appendFileSync(file, '192.0.2.66 db');
-  expect(openJournal(file, 'boot').earlier).toEqual([api]);
-});
-
-it("doesn't let frequent look-ups of one name displace the others", () => {
-  const file = locateJournal();
-  const journal = openJournal(file, 'boot');
-  const frequent = { name: 'cdn.example.net', address: '192.0.2.2' };
-  for (const resolution of [api, ...Array(2000).fill(frequent)]) journal.record(resolution);
-  expect(openJournal(file, 'boot').earlier).toEqual([api, frequent]);
+  writeFileSync(file, 'first\n192.0.2.1 a.org\n');
+  expect(openJournal(file, 'first').earlier).toEqual([]);
+  expect(() => openJournal(join(file, 'below'), 'first').save(resolutions)).not.toThrow();
 });

@@ -1,17 +1,19 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import dnsPacket, { type Answer } from 'dns-packet';
-import { expect, it, onTestFinished } from 'vitest';
-import { parseAllowedHosts } from '#protocols/devcluster/allowed-hosts';
+import { expect, it } from 'vitest';
 import { formatIPv4 } from '#support/net/ipv4';
-import { openJournal } from '../../../src/router/journal.ts';
-import { createLookups } from '../../../src/router/lookups.ts';
-import { listEntriesInForce } from '../../../src/router/policy.ts';
-import type { Opening } from '../../../src/router/rules.ts';
+import { createFirewall } from '../../../src/router/firewall.ts';
+import { filterReply } from '../../../src/router/lookups.ts';
+import { listEntriesInForce, listOpenings } from '../../../src/router/policy.ts';
+import { maxResolutions, replacedAddressLifetimeMs } from '../../../src/router/resolutions.ts';
 
 const placeholder = expect.stringMatching(/^240\./);
-const noJournal = { earlier: [], record: () => {} };
+const listEntries = (allowed: string[]) => listEntriesInForce({ allowed, subnet: '10.9.0.0/24' }, ['172.17.0.1']);
+
+async function startFirewall(allowed: string[], now?: () => number) {
+  const firewall = createFirewall(async () => {}, [], now);
+  await firewall.applyList(listEntries(allowed));
+  return firewall;
+}
 
 function encodeReply(name: string, answers: Answer[]): Buffer {
   return dnsPacket.encode({ type: 'response', id: 7, questions: [{ type: 'A', name }], answers });
@@ -19,26 +21,23 @@ function encodeReply(name: string, answers: Answer[]): Buffer {
 
 /** Looks a name up that is a CNAME of a host with these addresses. */
 async function lookUp(allowed: string[], name: string, ...addresses: string[]) {
-  const opened: string[] = [];
-  const entries = listEntriesInForce({ allowed, subnet: '10.9.0.0/24' }, ['172.17.0.1']);
-  const lookups = createLookups(
-    entries,
-    async ({ addresses: { first, last }, port = 'all' }) => {
-      opened.push(`${formatIPv4(first)}-${formatIPv4(last)}:${port}`);
-    },
-    noJournal,
-  );
+  const firewall = await startFirewall(allowed);
   const records = addresses.map((data): Answer => ({ type: 'A', name: 'cdn.example.net', data }));
   const reply = encodeReply(name, [{ type: 'CNAME', name, data: 'cdn.example.net' }, ...records]);
-  const { answers = [] } = dnsPacket.decode(await lookups.filterReply(reply));
+  const { answers = [] } = dnsPacket.decode(await filterReply(firewall, reply));
   const given = answers.flatMap((answer) => (answer.type === 'A' ? answer.data : []));
-  return { given, opened, names: given.map(lookups.nameAddress) };
+  const entries = listEntries(allowed).map((entry) => ({ ...entry, mark: 1 }));
+  const opened = firewall
+    .listResolutions()
+    .flatMap((resolution) => listOpenings(entries, resolution))
+    .map(({ addresses: { first, last }, port = 'all' }) => `${formatIPv4(first)}-${formatIPv4(last)}:${port}`);
+  return { given, opened, names: given.map(firewall.nameAddress) };
 }
 
 it('opens each address of a listed name, at the listed ports', async () => {
   expect(await lookUp(['api.example.org:443', '*.org:80'], 'API.example.org', '192.0.2.1', '192.0.2.2')).toEqual({
     given: ['192.0.2.1', '192.0.2.2'],
-    opened: ['192.0.2.1-192.0.2.1:443', '192.0.2.2-192.0.2.2:443', '192.0.2.1-192.0.2.1:80', '192.0.2.2-192.0.2.2:80'],
+    opened: ['192.0.2.1-192.0.2.1:443', '192.0.2.1-192.0.2.1:80', '192.0.2.2-192.0.2.2:443', '192.0.2.2-192.0.2.2:80'],
     names: ['api.example.org', 'api.example.org'],
   });
 });
@@ -75,27 +74,36 @@ it('gives each name a placeholder of its own, which outlasts the router', async 
 it.each([encodeReply('api.example.org', []), Buffer.from('not a reply at all')])(
   'passes a reply without addresses on unchanged',
   async (reply) => {
-    expect(await createLookups([], () => Promise.reject(), noJournal).filterReply(reply)).toBe(reply);
+    expect(await filterReply({ admitLookup: () => Promise.reject() }, reply)).toBe(reply);
   },
 );
 
-it("opens an earlier router's addresses whose names are still listed, until the machine boots again", async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'devcluster-journal-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  const startRouter = async (allowed: string[], bootId: string) => {
-    const opened: string[] = [];
-    const open = async ({ addresses, port }: Opening) => void opened.push(`${formatIPv4(addresses.first)}:${port}`);
-    const lookups = createLookups(parseAllowedHosts(allowed), open, openJournal(join(folder, 'journal'), bootId));
-    await lookups.restoreEarlier();
-    return { lookups, opened };
-  };
-  const { lookups } = await startRouter(['*.org'], 'first');
-  for (const [name, data] of Object.entries({ 'a.org': '192.0.2.1', 'b.org': '192.0.2.2', 'c.net': '192.0.2.3' }))
-    await lookups.filterReply(encodeReply(name, [{ type: 'A', name, data }]));
+it("doesn't open a placeholder once its name is listed", () => {
+  expect(listOpenings([{ pattern: 'a.org', mark: 1 }], { name: 'a.org', address: '240.1.2.3' })).toEqual([]);
+});
 
-  const narrower = await startRouter(['a.*:443', '*.net'], 'first');
-  expect(narrower.opened).toEqual(['192.0.2.1:443']);
-  expect(narrower.lookups.nameAddress('192.0.2.2')).toBe('b.org');
-  expect((await startRouter(['*:1'], 'first')).opened).toEqual(['192.0.2.1:1', '192.0.2.2:1']);
-  expect((await startRouter(['*:1'], 'second')).opened).toEqual([]);
+it('lets an address expire only after its name has got others', async () => {
+  let now = 0;
+  const firewall = await startFirewall(['*.org'], () => now);
+  await firewall.admitLookup('db.org', ['192.0.2.1']);
+  for (const address of ['192.0.2.2', '192.0.2.3']) await firewall.admitLookup('store.org', [address]);
+  const listAddressesAt = async (time: number) => {
+    now = time;
+    await firewall.closeExpired();
+    return firewall.listResolutions().map(({ address }) => address);
+  };
+  expect(await listAddressesAt(replacedAddressLifetimeMs - 1)).toEqual(['192.0.2.1', '192.0.2.2', '192.0.2.3']);
+  expect(await listAddressesAt(replacedAddressLifetimeMs)).toEqual(['192.0.2.1', '192.0.2.3']);
+});
+
+it("stays bounded, and keeps a quiet name's address, while another name gets new ones all the time", async () => {
+  const firewall = await startFirewall(['*.org']);
+  await firewall.admitLookup('db.org', ['192.0.2.1']);
+  for (let i = 0; i < 80; i++)
+    await firewall.admitLookup(
+      'store.org',
+      Array.from({ length: 100 }, (_, j) => `198.18.${i}.${j}`),
+    );
+  expect(firewall.listResolutions().length).toBeLessThan(3 * maxResolutions);
+  expect(firewall.nameAddress('192.0.2.1')).toBe('db.org');
 });

@@ -34,7 +34,7 @@ function toSpans(...tasks: object[]) {
 }
 
 function createList(client = containerAddress) {
-  const list = createRefusalList([{ name: 'node-1', address: nodeAddress }]);
+  const list = createRefusalList({ allowed: [], nodes: [{ name: 'node-1', address: nodeAddress }] });
   list.add({ ...refusal, client }, at);
   return list;
 }
@@ -119,3 +119,17 @@ it('merges repeated refusals, and forgets the least recent ones', () => {
   expect(list.list()[0]).toMatchObject({ port: 2 });
   expect(list.list().at(-1)).toMatchObject({ port: 5432, firstAt: at, lastAt: at + maxEntries });
 });
+
+it.each([{ allowed: ['db.test:5432'] }, { allowed: [], aliases: ['db.test'] }])(
+  'forgets a refusal that %j solves, and blames a later one on an outdated address',
+  (settings) => {
+    const list = createList();
+    list.add({ ...refusal, host: 'other.test' }, at);
+    list.attribute([], at);
+    list.applySettings({ ...settings, nodes: [] });
+    expect(list.list()).toMatchObject([{ host: 'other.test' }]);
+    list.add(refusal, at);
+    list.attribute([], at);
+    expect(list.list().map(({ isAddressOutdated }) => isAddressOutdated)).toEqual([undefined, true]);
+  },
+);

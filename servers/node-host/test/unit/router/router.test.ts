@@ -29,8 +29,8 @@ async function startWithKernel(refusedPart: 'netfilter' | 'log') {
   const spec = { cluster: 'test', allowed: [], ...addresses, nameservers: [], nodes: [], masters: [] };
   const dependencies = {
     kernel,
-    journal: { earlier: [], record: () => {} },
-    refusals: { record: () => {} },
+    journal: { earlier: [], save: () => {} },
+    refusals: { record: () => {}, applySettings: () => {} },
     scope,
     log: createLogger(() => {}, 'router'),
     readFile: (path: string) => files[path]!,

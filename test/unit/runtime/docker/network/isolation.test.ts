@@ -1,14 +1,28 @@
+import { Readable } from 'node:stream';
 import type Docker from 'dockerode';
 import { describe, expect, it } from 'vitest';
+import { selectRouterSettings } from '#protocols/devcluster/router';
+import { readFirstFile } from '#support/tar/entries';
+import { assertRouterHasRecordedList } from '../../../../../src/cluster/list-in-force.ts';
+import type { ClusterRecord } from '../../../../../src/cluster/state/record.ts';
+import { labels } from '../../../../../src/components/docker-names.ts';
 import { applyDefaults } from '../../../../../src/config/defaults.ts';
 import type { RawConfig } from '../../../../../src/config/types.ts';
+import { packToBuffer } from '../../../../../src/runtime/docker/engine/archive.ts';
 import type { DockerEngine } from '../../../../../src/runtime/docker/engine/engine.ts';
 import { assertCanIsolate } from '../../../../../src/runtime/docker/network/isolation-check.ts';
 import { ensureNamedNetworks } from '../../../../../src/runtime/docker/network/named-networks.ts';
 import { ensureNetwork, hasIsolatedNetwork } from '../../../../../src/runtime/docker/network/network.ts';
+import { fetchListInForce } from '../../../../../src/runtime/docker/network/router.ts';
 import { adaptRoute } from '../../../../../src/runtime/docker/route.ts';
-import { createRuntimeState, ensureRouter, startUnit } from '../../../../../src/runtime/docker/units.ts';
+import {
+  createRuntimeState,
+  ensureRouter,
+  startUnit,
+  updateExistingRouter,
+} from '../../../../../src/runtime/docker/units.ts';
 import { statePaths } from '../../../../../src/runtime/paths.ts';
+import type { Runtime } from '../../../../../src/runtime/types.ts';
 import { makePlan } from '../../../../../src/topology/plan.ts';
 import type { ClusterPlan } from '../../../../../src/topology/types.ts';
 import { makeAllocation } from '../../../cluster/fakes.ts';
@@ -110,13 +124,18 @@ function planIsolatedCluster(allowed: string[], more: RawConfig = {}): ClusterPl
   return makePlan({ config, allocation, runtime: 'docker', engine: 'embedded' });
 }
 
-it("lets the router intercept every IPv4 nameserver of Mesos-DNS, including the user's zones", () => {
-  const zoneResolvers = JSON.stringify({ corp: ['192.0.2.54:5353', '192.0.2.53', '[fd00::1]:53'] });
-  const { router } = planIsolatedCluster([], { components: { 'mesos-dns': { flags: { zoneResolvers } } } });
+it("lets Mesos-DNS ask the router instead of each nameserver that the router reaches, also for the user's zones", () => {
+  const zoneResolvers = JSON.stringify({ corp: ['192.0.2.54:5353', '192.0.2.53', '[fd00::1]:53', '127.0.0.1:8600'] });
+  const { router, nodes } = planIsolatedCluster([], { components: { 'mesos-dns': { flags: { zoneResolvers } } } });
   expect(router?.nameservers).toEqual([
     { host: '192.0.2.53', port: 53 },
     { host: '192.0.2.54', port: 5353 },
   ]);
+  const mesosDns = nodes[0]!.units[0]!.services.find(({ component }) => component === 'mesos-dns')!;
+  expect(JSON.parse(mesosDns.files[0]!.content)).toMatchObject({
+    resolvers: ['10.9.0.3:5300'],
+    zoneResolvers: { corp: ['10.9.0.3:5301', '10.9.0.3:5300', '[fd00::1]:53', '127.0.0.1:8600'] },
+  });
 });
 
 describe("the router's container", () => {
@@ -126,17 +145,33 @@ describe("the router's container", () => {
    */
   function createContainerEngine(status: object, emptyReads = 0) {
     let reads = 0;
-    const containers = new Map<string, { Labels: object; Status: string }>();
+    const containers = new Map<
+      string,
+      { Labels: object; Env: string[]; Status: string; settings?: object | undefined }
+    >();
     const events: string[] = [];
     const line = Buffer.from(`2027-01-01T00:00:00.000000000Z ${JSON.stringify(status)}\n`);
     const getContainer = (name: string) => ({
       async inspect() {
-        const { Labels, Status } = containers.get(name) ?? (await failWith(404));
-        return { Id: name, State: { Status }, Config: { Labels }, HostConfig: {} };
+        const { Labels, Env, Status } = containers.get(name) ?? (await failWith(404));
+        return { Id: name, State: { Status }, Config: { Labels, Env }, HostConfig: {} };
       },
       async start() {
         events.push(`start ${name}`);
         containers.get(name)!.Status = 'running';
+      },
+      update: async () => {},
+      async unpause() {
+        containers.get(name)!.Status = 'running';
+      },
+      async getArchive() {
+        const content = Buffer.from(JSON.stringify(containers.get(name)?.settings ?? (await failWith(404))));
+        return Readable.from([await packToBuffer([{ path: 'file', content, mode: 0o644 }])]);
+      },
+      async putArchive(archive: Buffer) {
+        const container = containers.get(name)!;
+        if (!container.settings) return failWith(404);
+        container.settings = selectRouterSettings(JSON.parse(String(await readFirstFile(Readable.from([archive])))));
       },
       remove: async () => containers.delete(name) && events.push(`remove ${name}`),
       logs: async () => Buffer.concat(reads++ < emptyReads ? [] : [Buffer.of(2, 0, 0, 0, 0, 0, 0, line.length), line]),
@@ -144,16 +179,19 @@ describe("the router's container", () => {
     const docker = {
       getContainer,
       listContainers: async () => [],
-      async createContainer({ _query: { name }, _body: { Labels } }: Record<string, { name: string; Labels: object }>) {
+      async createContainer({
+        _query: { name },
+        _body: { Labels, Env },
+      }: Record<string, { name: string; Labels: object; Env: string[] }>) {
         if (containers.has(name)) return failWith(409);
-        containers.set(name, { Labels, Status: 'created' });
+        containers.set(name, { Labels, Env, Status: 'created' });
         return getContainer(name);
       },
     };
     const engine = { with: (work: (client: unknown) => unknown) => work(docker), machine: async () => ({}) };
     const state = createRuntimeState(engine as unknown as DockerEngine, statePaths({ XDG_STATE_HOME: '/nowhere' }));
     state.image = Promise.resolve('image');
-    return { state, containers, events };
+    return { state, containers, events, docker: docker as unknown as Docker };
   }
 
   const router = 'devcluster-test-router';
@@ -172,17 +210,64 @@ describe("the router's container", () => {
     expect(events).toEqual([`start ${router}`]);
   });
 
+  /** Creates an engine with a router that has the list `[db]`. One of 0.13.0 has another hash, and no files. */
+  async function createEngineWithRouter(status: string, version: 'current' | '0.13.0') {
+    const engine = createContainerEngine({});
+    await ensureRouter(engine.state, plan);
+    const container = Object.assign(engine.containers.get(router)!, { Status: status });
+    if (version === 'current') container.settings = selectRouterSettings(plan.router!);
+    else Object.assign(container.Labels, { [labels.configHash]: 'other' });
+    engine.events.length = 0;
+    return engine;
+  }
+
+  const otherPlan = planIsolatedCluster(['api'], { nodes: 2 });
+  const replacement = [`remove ${router}`, `start ${router}`];
+
   it.each([
-    ['running', ['db'], []],
-    ['running', [], [`remove ${router}`, `start ${router}`]],
-    ['paused', ['db'], [`remove ${router}`, `start ${router}`]],
-    ['exited', ['db'], [`remove ${router}`, `start ${router}`]],
-  ])('is only kept while it runs with the same list (%s, %j)', async (status, allowed, expected) => {
-    const { state, containers, events } = createContainerEngine({});
-    await ensureRouter(state, plan);
-    containers.get(router)!.Status = status;
-    events.length = 0;
-    await ensureRouter(state, planIsolatedCluster(allowed));
+    ['running', 'current', []],
+    ['running', '0.13.0', replacement],
+    ['paused', 'current', replacement],
+    ['exited', 'current', replacement],
+  ] as const)('gets a new list from `up` (%s, %s)', async (status, version, expected) => {
+    const { state, events, docker } = await createEngineWithRouter(status, version);
+    await updateExistingRouter(state, otherPlan);
     expect(events).toEqual(expected);
+    expect(await fetchListInForce(docker, plan.router!)).toEqual(['api']);
+  });
+
+  it("is replaced if it can't be given its list", async () => {
+    const { state, events, containers } = await createEngineWithRouter('running', 'current');
+    containers.get(router)!.settings = undefined;
+    await updateExistingRouter(state, otherPlan);
+    expect(events).toEqual(replacement);
+  });
+
+  it.each([
+    ['running', 'current', []],
+    ['running', '0.13.0', []],
+    ['exited', 'current', [`start ${router}`]],
+    ['exited', '0.13.0', [`start ${router}`]],
+  ] as const)('keeps its list when a node starts (%s, %s)', async (status, version, expected) => {
+    const { state, events, docker } = await createEngineWithRouter(status, version);
+    await ensureRouter(state, otherPlan);
+    expect(events).toEqual(expected);
+    expect(await fetchListInForce(docker, otherPlan.router!)).toEqual(['db']);
+  });
+
+  it("refuses commands while its list isn't the recorded one", async () => {
+    const { docker } = await createEngineWithRouter('running', 'current');
+    const runtime = { fetchListInForce: (spec) => fetchListInForce(docker, spec) } as Runtime;
+    const check = (recorded: ClusterPlan) =>
+      assertRouterHasRecordedList(
+        { runtime: async () => runtime },
+        { name: 'test', plan: recorded } as ClusterRecord,
+        'up',
+      );
+    await expect(check(plan)).resolves.toBeUndefined();
+    await expect(check(planIsolatedCluster([]))).rejects.toMatchObject({
+      code: 'ISOLATION_DIFFERS',
+      message: expect.stringContaining('adds db'),
+    });
   });
 });
