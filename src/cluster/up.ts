@@ -19,6 +19,7 @@ import { warnOfMissedVolumes } from './nodes/missed-volumes.ts';
 import type { Leaders } from './readiness/state.ts';
 import { withClusterLock } from './state/lock.ts';
 import { assertOwnStateFolder, type PlannedRecord } from './state/record.ts';
+import { hasChangedAliases, storeAliases } from './up/aliases.ts';
 import { allocateAddresses } from './up/allocate.ts';
 import { loadAuthority, saveAuthority } from './up/authority.ts';
 import { describeIgnoredDnsSettings } from './up/dns-settings.ts';
@@ -47,7 +48,7 @@ export interface UpResult extends OpenCluster {
   leaders: Leaders;
   /**
    * - `created`: the cluster is ready for the first time, possibly with data that `down --keep-data` had kept.
-   * - `changed`: nodes were added or removed, units were restarted, or the router or the port forwarder is new.
+   * - `changed`: nodes were added or removed, units were restarted, or the router, the aliases or the port forwarder changed.
    * - `repaired`: parts that were down, paused or partitioned run again.
    * - `unchanged`: everything already ran as configured.
    */
@@ -104,6 +105,7 @@ async function planAndStart(run: UpRun): Promise<UpResult> {
   await runStages([
     () => stopRemovedNodes(run, cluster),
     () => updateRouter(run, cluster, startup),
+    () => storeAliases(run, cluster),
     () => savePlan(run, cluster),
     () => storeProxyPasswords(run, cluster),
     async () => prepareLoadBalancer(run, await authority),
@@ -186,7 +188,8 @@ async function markClusterUp(run: UpRun, cluster: PlannedCluster, startup: Start
   };
 }
 
-function determineOutcome({ previous }: UpRun, cluster: PlannedCluster, startup: Startup): UpResult['outcome'] {
+function determineOutcome(run: UpRun, cluster: PlannedCluster, startup: Startup): UpResult['outcome'] {
+  const { previous } = run;
   // The phase `creating` means that the cluster has never been ready.
   if (!previous || previous.phase === 'creating') return 'created';
   const { addedNodes, removedNodes } = cluster.changes;
@@ -196,7 +199,7 @@ function determineOutcome({ previous }: UpRun, cluster: PlannedCluster, startup:
   const { router, portForwarder } = cluster.record.plan;
   const hasOtherRouter = JSON.stringify(previous.plan?.router) !== JSON.stringify(router);
   const hasNewForwarder = portForwarder !== undefined && previous.plan?.portForwarder === undefined;
-  const hasOtherNetwork = hasOtherRouter || hasNewForwarder;
+  const hasOtherNetwork = hasOtherRouter || hasNewForwarder || hasChangedAliases(run);
   const hasRestartedUnits = startup.wereAllStopped || startup.restarts.length > 0;
   if (hasAddedOrRemovedNodes || hasReconfiguredUnits || hasOtherNetwork || hasRestartedUnits) return 'changed';
   return startup.actions.length > 0 || startup.wasRouterOutOfOrder ? 'repaired' : 'unchanged';

@@ -17,7 +17,7 @@ import { engineSocket } from './docker-names.ts';
 import { planFailover } from './failover.ts';
 import { planHostClients } from './host-clients.ts';
 import { formatBalancerAddress } from './load-balancer.ts';
-import { locateNodeFile } from './node-files.ts';
+import { aliasFileVariables, locateNodeFile } from './node-files.ts';
 import { routerVariables } from './router.ts';
 import type { NodeAllocation, ServicePlan } from './types.ts';
 
@@ -26,7 +26,11 @@ function plan(context: ComponentContext): ServicePlan<{ url: string }> {
   const url = publishedAddress(context.nodeAllocation, 'console');
   return buildServicePlan('console', context, {
     args: [],
-    env: { ...encodeConsoleSettings(buildSettings(context)), ...routerVariables(context) },
+    env: {
+      ...encodeConsoleSettings(buildSettings(context)),
+      ...routerVariables(context),
+      ...aliasFileVariables(context),
+    },
     url,
     probe: { url },
   });

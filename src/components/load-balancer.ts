@@ -9,7 +9,7 @@ import { buildServicePlan, type ComponentContext, publishedAddress } from './con
 import { type ComponentDefinition, type Health, notReady, type ProbeLimits } from './definition.ts';
 import { planFailover } from './failover.ts';
 import { findGateway, planHostClients } from './host-clients.ts';
-import { locateNodeFile } from './node-files.ts';
+import { aliasFileVariables, locateNodeFile } from './node-files.ts';
 import type { NodeAllocation, ServicePlan } from './types.ts';
 
 /** marathon-lb's `timeout server` and `timeout client`. They would end a request that waits at a breakpoint. */
@@ -18,7 +18,7 @@ const productionSilenceMs = 30_000;
 /** The load balancer, which follows marathon-lb's labels. It is ready once it listens, even without Marathon. */
 function plan(context: ComponentContext): ServicePlan<{ url: string }> {
   const url = publishedAddress(context.nodeAllocation, 'load-balancer');
-  const env = { [balancerVariable]: JSON.stringify(buildSettings(context)) };
+  const env = { [balancerVariable]: JSON.stringify(buildSettings(context)), ...aliasFileVariables(context) };
   return buildServicePlan('load-balancer', context, { args: [], env, url, probe: { url } });
 }
 

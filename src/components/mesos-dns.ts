@@ -2,10 +2,12 @@ import { posix } from 'node:path';
 import { encodeServerSettings, type ServerSettings } from '#protocols/devcluster/server-settings';
 import { queryDns } from '#protocols/dns/query';
 import { valueOr } from '#support/errors';
+import { readAliases } from '../config/aliases.ts';
 import { buildServicePlan, type ComponentContext, publishedAddress, taskDnsVariables, zkUrl } from './context.ts';
 import { type ComponentDefinition, type Health, type KnownFailure, notReady, type ProbeLimits } from './definition.ts';
 import { dockerHostName } from './docker-names.ts';
 import { mesosPath } from './mesos-master.ts';
+import { aliasFileVariables } from './node-files.ts';
 import { createProxyLocator, routerVariables } from './router.ts';
 import { selectTimingSettings } from './timing.ts';
 import type { Allocation, ServicePlan } from './types.ts';
@@ -41,6 +43,7 @@ function plan(context: ComponentContext): ServicePlan<Question> {
     env: {
       ...taskDnsVariables(context),
       ...extraNameVariables(context),
+      ...aliasFileVariables(context),
       ...clientVariables(context),
       ...resolverVariables(context, locateProxy),
       ...routerVariables(context),
@@ -90,11 +93,11 @@ export function mapNameservers(settings: Settings, replace: (nameserver: string)
 
 /** Only the embedded Mesos-DNS serves DC/OS' names, the load balancer's, and aliases. */
 function extraNameVariables({ config, control, engine }: ComponentContext): Record<string, string> {
-  const aliases = Object.entries(config.network.aliases ?? {}).map(([name, target]) => [name.toLowerCase(), target]);
+  const aliases = readAliases(config);
   const dcos = config.platform === 'dcos' ? { zookeepers: control.map(({ address }) => address) } : undefined;
   const hasBalancer = config.loadBalancer === true;
-  if (engine !== 'embedded' || (!dcos && !hasBalancer && aliases.length === 0)) return {};
-  return encodeServerSettings({ extraNames: { dcos, hasBalancer, aliases: Object.fromEntries(aliases) } });
+  if (engine !== 'embedded' || (!dcos && !hasBalancer && Object.keys(aliases).length === 0)) return {};
+  return encodeServerSettings({ extraNames: { dcos, hasBalancer, aliases } });
 }
 
 /** Tells the embedded Mesos-DNS which names to refuse, and which client is the host machine. */

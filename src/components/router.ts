@@ -3,6 +3,7 @@ import { locateDnsProxy, type RouterSpec, routerPort } from '#protocols/devclust
 import { encodeServerSettings } from '#protocols/devcluster/server-settings';
 import { formatIPv4, parseAddressRange, parseIPv4 } from '#support/net/ipv4';
 import { splitAddress } from '#support/net/server-address';
+import { readAliases } from '../config/aliases.ts';
 import { readAllowedHosts } from '../config/isolation.ts';
 import type { ComponentContext } from './context.ts';
 import type { ServicePlan } from './types.ts';
@@ -28,7 +29,12 @@ export function planRouter(
   const [allowed, { subnet }] = [readAllowedHosts(config), allocation];
   if (!allowed || subnet === undefined) return undefined;
   const hasMaster = (name: string) => services.some((each) => each.node === name && each.component === 'mesos-master');
-  const aliases = Object.keys(config.network.aliases ?? {}).map((name) => name.toLowerCase());
+  const dnsUrls = allocation.nodes
+    .filter(({ name }) =>
+      services.some((each) => each.node === name && each.component === 'mesos-dns' && each.engine === 'embedded'),
+    )
+    .map(({ address, ports }) => `http://${address}:${ports['mesos-dns-http']}`);
+  const aliases = Object.keys(readAliases(config));
   return {
     cluster: config.name,
     allowed,
@@ -40,6 +46,7 @@ export function planRouter(
     masters: allocation.nodes
       .filter(({ name }) => hasMaster(name))
       .map(({ address, ports }) => `http://${address}:${ports['mesos-master']}`),
+    ...(dnsUrls.length > 0 && { dns: { domain: config.network.domain, urls: dnsUrls } }),
   };
 }
 

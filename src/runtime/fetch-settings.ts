@@ -7,7 +7,6 @@ import {
   selectProxyVariables,
 } from '#protocols/devcluster/fetch-settings';
 import { nodeFiles } from '#protocols/devcluster/node-files';
-import { readServerSettings } from '#protocols/devcluster/server-settings';
 import { messageOf } from '#support/errors';
 import { readTextIfExists, writeFileAtomic } from '#support/files/file-io';
 import type { Variables } from '#support/processes/variables';
@@ -69,9 +68,7 @@ async function readCertificates(agentEnv: Variables, { env, progress }: RuntimeO
 }
 
 function listClusterHosts({ name, domain, nodes, runtime }: ClusterPlan): string[] {
-  const services = nodes.flatMap(({ units }) => units.flatMap((unit) => unit.services));
-  const aliases = services.flatMap(({ env }) => Object.keys(readServerSettings(env).extraNames?.aliases ?? {}));
   const addresses = nodes.map(({ allocation }) => allocation.address);
   const dockerNames = [dockerHostName, ...nodes.flatMap((node) => [node.name, nodeContainerName(name, node.name)])];
-  return [...new Set([`.${domain}`, ...aliases, ...addresses, ...(runtime === 'docker' ? dockerNames : [])])];
+  return [...new Set([`.${domain}`, ...addresses, ...(runtime === 'docker' ? dockerNames : [])])];
 }

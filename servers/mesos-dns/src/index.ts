@@ -2,7 +2,9 @@ import { lookup } from 'node:dns/promises';
 import { readFile } from 'node:fs/promises';
 import { networkInterfaces } from 'node:os';
 import { resolve as resolvePath } from 'node:path';
+import { createAliasReader, type ReadAliases } from '#protocols/devcluster/alias-file';
 import { componentTable } from '#protocols/devcluster/components';
+import type { ExtraNames } from '#protocols/devcluster/extra-names';
 import { readServerSettings } from '#protocols/devcluster/server-settings';
 import {
   createLifecycle,
@@ -88,6 +90,9 @@ interface Server {
   machineRecords: Records | undefined;
   readonly blocklist: Blocklist;
   readonly history: LookupHistory;
+  readonly readAliases: ReadAliases;
+  /** What `readAliases` returned when the records were generated. */
+  changedAliases?: ReturnType<ReadAliases>;
   /** The masters as `ip:port`, with the leader first. */
   masters: readonly string[];
   /** Whether ZooKeeper says that nobody leads. */
@@ -133,6 +138,7 @@ function startServer(context: ServiceContext, config: MesosDnsConfig): RunningSe
     machineRecords: undefined,
     blocklist: createBlocklist(readServerSettings(context.env).blockedNames ?? [], context),
     history: createLookupHistory(clock),
+    readAliases: createAliasReader(context.env),
     masters: config.Masters,
     leaderless: config.Zk !== '',
     recordSources: undefined,
@@ -259,24 +265,33 @@ function updateZone(server: Server, state: MesosState, masters: string): void {
   const { context, config, blocklist, history, writeHosts } = server;
   server.stale = false;
   server.recordSources = { state, masters };
-  const { extraNames, gateway } = readServerSettings(context.env);
+  const { gateway, extraNames: planned } = readServerSettings(context.env);
+  const aliases = server.readAliases();
+  server.changedAliases = aliases;
+  const extraNames = aliases ? { hasBalancer: false, ...planned, aliases } : planned;
   const clusterState = gateway === undefined ? state : preferClusterAddresses(state, gateway);
-  const records = buildRecords(server, clusterState);
-  server.machineRecords = clusterState === state ? records : buildRecords(server, state);
+  const records = buildRecords(server, clusterState, extraNames);
+  server.machineRecords = clusterState === state ? records : buildRecords(server, state, extraNames);
   server.zone = { config, records, serial: computeSerial(context.clock), extraNames, blocklist, history };
   writeHosts(records);
   context.log.debug('records made', { names: records.A.size, services: records.SRV.size });
 }
 
-function buildRecords(server: Server, state: MesosState): Records {
-  const { context, config, hosts } = server;
+/** Each query checks this, so `up`'s probe also brings the tasks' hosts file up to date. */
+function applyChangedAliases(server: Server): void {
+  const { recordSources } = server;
+  if (recordSources && server.readAliases() !== server.changedAliases)
+    updateZone(server, recordSources.state, recordSources.masters);
+}
+
+function buildRecords(server: Server, state: MesosState, extraNames: ExtraNames | undefined): Records {
+  const { config, hosts } = server;
   const records = generateRecords(state, config, {
     masters: server.masters,
     resolve: hosts.resolve,
     // Link-local IPv6 addresses are left out.
     interfaces: () => listOwnAddresses().filter((address) => !/^fe80:/i.test(address)),
   });
-  const { extraNames } = readServerSettings(context.env);
   if (extraNames) {
     const tasks = listRunningTasks(state, hosts.resolve);
     const balancer = extraNames.hasBalancer ? findBalancerAddresses(tasks, records, config) : undefined;
@@ -301,8 +316,12 @@ async function startListening(server: Server): Promise<void> {
   const { context, config, scope } = server;
   const { clock, log, network, random } = context;
   const { gateway, resolverGroups, routerUrl } = readServerSettings(context.env);
-  const zone = (client?: string): Zone =>
-    client !== undefined && client === gateway ? { ...server.zone!, records: server.machineRecords! } : server.zone!;
+  const zone = (client?: string): Zone => {
+    applyChangedAliases(server);
+    return client !== undefined && client === gateway
+      ? { ...server.zone!, records: server.machineRecords! }
+      : server.zone!;
+  };
   if (config.DnsOn) {
     // An isolated cluster loses datagrams while its router is being replaced.
     const resendMs = routerUrl === undefined ? undefined : 500;

@@ -21,8 +21,14 @@ export interface PlannedCluster extends OpenCluster {
 
 /** Makes the new plan. Units that an interrupted `up` didn't get to restart stay outdated. */
 export function planCluster({ previous }: UpRun, { record, runtime }: AllocatedCluster): PlannedCluster {
-  const plan = makePlan({ ...record, isTemporary: isTemporary(record) });
-  const changes = comparePlans(previous?.plan, plan);
+  const input = { ...record, isTemporary: isTemporary(record) };
+  const plan = makePlan(input);
+  // Running nodes get new aliases as a file, so those outdate no unit.
+  const network = { ...record.config.network, aliases: previous?.config.network.aliases };
+  const changes = comparePlans(
+    previous?.plan,
+    previous?.plan ? makePlan({ ...input, config: { ...record.config, network } }) : plan,
+  );
   const outdatedUnits = [...new Set([...(previous?.outdatedUnits ?? []), ...changes.changedUnits])];
   // What a returning node held when it left is soon out of date.
   const stillRemoved = Object.entries(record.removedNodeVolumes ?? {}).filter(

@@ -1,6 +1,6 @@
 // Says which connection an isolated cluster has refused, and what to do about it.
 
-import type { RefusedConnection, SuspectTask } from '#protocols/devcluster/refused-connections';
+import { type RefusedConnection, type SuspectTask, unresolvedPort } from '#protocols/devcluster/refused-connections';
 import { adaptCommands } from '#support/command-lines';
 import { quote } from './observation.ts';
 
@@ -21,21 +21,24 @@ export interface Refusal extends RefusedConnection {
 /** Formats the text that follows the owner and a colon. */
 export function describeRefusal(refusal: Refusal): string {
   const { suspects, owner, isOwnerKnown } = refusal;
-  if (!isOwnerKnown) return `a connection ${describeDestination(refusal)}`;
+  if (!isOwnerKnown) return `a ${nameAttempt(refusal)} ${describeDestination(refusal)}`;
   const isOfPrepare = owner !== 'job' && suspects.every(({ isJob }) => isJob);
-  return `${isOfPrepare ? "its job's" : 'its'} connection ${describeDestination(refusal)}`;
+  return `${isOfPrepare ? "its job's" : 'its'} ${nameAttempt(refusal)} ${describeDestination(refusal)}`;
 }
 
 /** Formats a sentence for the diagnosis of a task, which may only have shared the network of the refusal. */
 export function describeRefusalFor(refusal: Refusal, isOwn: (task: SuspectTask) => boolean): string {
   const subject =
     refusal.isOwnerKnown && refusal.suspects.some(isOwn)
-      ? 'Its connection'
-      : `While it ran, a connection from ${refusal.source}`;
+      ? `Its ${nameAttempt(refusal)}`
+      : `While it ran, a ${nameAttempt(refusal)} from ${refusal.source}`;
   return `${subject} ${describeDestination(refusal)}.`;
 }
 
+const nameAttempt = ({ port }: Refusal): string => (port === unresolvedPort ? 'look-up' : 'connection');
+
 function describeDestination({ host, port, protocol, isAddressOutdated, owner }: Refusal): string {
+  if (port === unresolvedPort) return `of ${quote(host)} failed, and \`network.allowed\` doesn't list it`;
   const overUdp = protocol === 'udp' ? ' over UDP' : '';
   const advice = owner.startsWith('/') ? adaptCommands`run \`devcluster restart ${owner}\`` : 'restart the app';
   const cause = isAddressOutdated

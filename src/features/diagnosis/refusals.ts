@@ -1,6 +1,7 @@
 // Decides whose connections the router of an isolated cluster has refused. Everything in this file is pure.
 
-import type { RefusedConnection, SuspectTask } from '#protocols/devcluster/refused-connections';
+import { type RefusedConnection, type SuspectTask, unresolvedPort } from '#protocols/devcluster/refused-connections';
+import { hostnameOf } from '#protocols/marathon/definition/path-id';
 import { definitionOf, isPodStatus, listInstances, type Workload } from '#protocols/marathon/workload';
 import { listAddressSpellings, maskValues } from '#support/secrets/mask';
 import { groupBy, uniqueBy } from '#support/values/group-by';
@@ -32,7 +33,13 @@ const ownerOf = ({ app, isJob }: SuspectTask) => app ?? (isJob ? 'job' : undefin
 const findWorkload = (workloads: readonly Workload[], app: string | undefined) =>
   workloads.find(({ id }) => id === app);
 
-function attributeConnections(connections: readonly RefusedConnection[], workloads: readonly Workload[]): Refusal[] {
+/** The short name of an app in a group has a dot too, but is no outside host. */
+function isLookupOfApp({ host, port }: RefusedConnection, workloads: readonly Workload[]): boolean {
+  return port === unresolvedPort && workloads.some(({ id }) => hostnameOf(id) === host.replace(/\.marathon$/, ''));
+}
+
+function attributeConnections(all: readonly RefusedConnection[], workloads: readonly Workload[]): Refusal[] {
+  const connections = all.filter((connection) => !isLookupOfApp(connection, workloads));
   if (connections.length === 0) return [];
   const texts = new Map(workloads.map((each) => [each.id, JSON.stringify(definitionOf(each)).toLowerCase()]));
   return [...groupBy(connections, ({ host, port }) => `${host} ${port}`).values()].flatMap((group) => {
@@ -54,8 +61,8 @@ function attributeConnections(connections: readonly RefusedConnection[], workloa
 /** Apps share hosts, so the URL of a web page on the host says nothing about a connection to another port. */
 function mentionsDestination(definition: string, host: string, port: number): boolean {
   if (!definition.includes(host)) return false;
-  const isWebPort = port === 80 || port === 443;
-  const text = isWebPort ? definition : definition.replace(/https?:\/\/[\w.-]+(?![\w.:@-])/g, '');
+  const mayBeWeb = [80, 443, unresolvedPort].includes(port);
+  const text = mayBeWeb ? definition : definition.replace(/https?:\/\/[\w.-]+(?![\w.:@-])/g, '');
   return isHostIn(text, host);
 }
 

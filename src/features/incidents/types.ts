@@ -42,7 +42,7 @@ type IncidentDetails =
     }
   /** A name didn't resolve. The look-ups aren't counted, since a resolver sends several queries for each. */
   | { kind: 'lookup'; name: string }
-  /** An isolated cluster has refused a connection. The connections aren't counted. */
+  /** An isolated cluster has refused a connection. With port 0, an unlisted name didn't resolve. Neither is counted. */
   | { kind: 'refused'; host: string; port: number; protocol: 'tcp' | 'udp' }
   /** A task uses more megabytes than its `mem`. This is a measurement, so it has no history. */
   | { kind: 'memory'; usedMb: number; mem: number };

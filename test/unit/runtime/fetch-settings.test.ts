@@ -16,7 +16,7 @@ const toPem = (kind: string, body: string) => `-----BEGIN ${kind}-----\n${body}\
 async function createCluster(agentEnv: Record<string, string> = {}) {
   const home = await mkdtemp(join(tmpdir(), 'devcluster-fetch-'));
   onTestFinished(() => rm(home, { recursive: true, force: true }));
-  const raw = { nodes: 1, network: { aliases: { db: '/db' } }, components: { 'mesos-agent': { env: agentEnv } } };
+  const raw = { nodes: 1, components: { 'mesos-agent': { env: agentEnv } } };
   const config = applyDefaults(raw, 'test');
   const plan = makePlan({ config, allocation: makeAllocation(config), runtime: 'process', engine: 'embedded' });
   const { folder, secretsDir } = statePaths({ XDG_STATE_HOME: home }).cluster(plan.name);
@@ -32,6 +32,7 @@ async function createCluster(agentEnv: Record<string, string> = {}) {
 
 it("gives the agent the shell's proxies and the cluster's hosts in a private file", async () => {
   const { folder, startFrom } = await createCluster();
+  await writeFile(join(folder, 'aliases.json'), '{"db":"/db"}');
   const { variables, clusterHosts } = await startFrom({ HTTPS_PROXY: 'anna:word@proxy.test' });
   expect(variables).toEqual({ https_proxy: 'anna:word@proxy.test' });
   expect(clusterHosts).toEqual(expect.arrayContaining(['.mesos', 'db']));

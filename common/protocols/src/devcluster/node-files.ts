@@ -3,6 +3,8 @@
  * copies. Unlike settings, they stay out of the cluster's record, and changing them restarts nothing.
  */
 export const nodeFiles = {
+  /** `network.aliases`, which replace those in the settings of running servers. */
+  aliases: 'aliases.json',
   /** The load balancers' certificate authority with its keys. */
   authority: 'authority.json',
   /** The secret in the console's address for Windows. Only clusters under WSL have one. */

@@ -4,10 +4,13 @@
  */
 export const refusedConnectionsPath = '/devcluster/refused';
 
+export const unresolvedPort = 0;
+
 /** The connections to one host and port that the router has refused, and that the same tasks may have opened. */
 export interface RefusedConnection {
   /** The name that the task has looked up, in lowercase, or else the address. */
   host: string;
+  /** Is `unresolvedPort` if the name didn't resolve, so that the task couldn't even try to connect. */
   port: number;
   protocol: 'tcp' | 'udp';
   /** Is set if the host is listed or has an alias, so the task must have kept an address from an earlier look-up. */

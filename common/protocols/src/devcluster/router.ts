@@ -11,6 +11,8 @@ export interface RouterSettings {
   nodes: readonly { name: string; address: string }[];
   /** The URLs of the Mesos masters in the cluster's network. */
   masters: readonly string[];
+  /** The domain of the embedded Mesos-DNS, and the URLs of its servers in the cluster's network. */
+  dns?: { domain: string; urls: readonly string[] } | undefined;
 }
 
 /** The router as a cluster's plan has it. */
@@ -32,8 +34,9 @@ export function selectRouterSettings({
   nameservers,
   nodes,
   masters,
+  dns,
 }: RouterSettings): RouterSettings {
-  return { allowed, aliases, nameservers, nodes, masters };
+  return { allowed, aliases, nameservers, nodes, masters, dns };
 }
 
 /** Each nameserver has its own proxy, so that a query's port tells where the query is meant to go. */

@@ -28,6 +28,8 @@ export interface ServerSettings {
   fallbackHosts: string;
   /** DC/OS' names and the aliases, for Mesos-DNS. */
   extraNames: ExtraNames;
+  /** The path of `nodeFiles.aliases`, for Mesos-DNS, the load balancer and the console. */
+  aliasesFile: string;
   /** The patterns of `network.blocked`, for Mesos-DNS and agents. */
   blockedNames: readonly string[];
   /** Splits the resolvers of Mesos-DNS into those of the host machine and those of Docker, which know different names. */
@@ -79,6 +81,7 @@ const variables: { readonly [S in keyof ServerSettings]: readonly [string, (text
   hostsFile: ['DEVCLUSTER_HOSTS_FILE', String],
   fallbackHosts: ['DEVCLUSTER_FALLBACK_HOSTS', String],
   extraNames: ['DEVCLUSTER_EXTRA_NAMES', JSON.parse],
+  aliasesFile: ['DEVCLUSTER_ALIASES_FILE', String],
   blockedNames: ['DEVCLUSTER_BLOCKED_NAMES', splitWords],
   resolverGroups: ['DEVCLUSTER_RESOLVER_GROUPS', JSON.parse],
   gateway: ['DEVCLUSTER_GATEWAY', String],

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import dnsPacket from 'dns-packet';
-import { afterEach, describe, expect, it } from 'vitest';
+import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
 import { createRealClock, startMaster } from '#mesos/test/conformance/master/harness';
 import { unblockOptionCode } from '#protocols/devcluster/blocked-names';
 import { failedLookupsPath } from '#protocols/devcluster/failed-lookups';
@@ -474,6 +474,28 @@ describe('Mesos-DNS on a real ZooKeeper', withUpstreamZooKeeper(), () => {
     await eventually(async () => expect(await resolver().resolve4('leader.mesos')).toEqual(['127.0.0.2']));
     expect(await resolver().resolve4('master.mesos')).toEqual(['127.0.0.2']);
   });
+});
+
+it('follows the file of aliases, and keeps the last ones while it is incomplete', async () => {
+  const master = await fakeMaster({});
+  master.answer = stateOf(`127.0.0.1:${master.port}`);
+  const folder = mkdtempSync(join(tmpdir(), 'devcluster-aliases-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const aliasesFile = join(folder, 'aliases.json');
+  const env = encodeServerSettings({
+    aliasesFile,
+    extraNames: { hasBalancer: false, aliases: { old: 'leader.mesos' } },
+  });
+  const { service, dns } = await mesosDns({ masters: [`127.0.0.1:${master.port}`] }, env);
+  await service.ready;
+  const resolves = async (name: string) =>
+    (await queryDns({ host: '127.0.0.1', port: dns }, { name, type: 'A' }, { timeoutMs: deadlineMs })).answers.length >
+    0;
+  expect([await resolves('old'), await resolves('new')]).toEqual([true, false]);
+  for (const text of ['{"new":"leader.mesos"}', '{"ol']) {
+    writeFileSync(aliasesFile, text);
+    expect([await resolves('old'), await resolves('new')]).toEqual([false, true]);
+  }
 });
 
 describe('the list of failed look-ups', () => {

@@ -1,3 +1,4 @@
+import type { ReadAliases } from '#protocols/devcluster/alias-file';
 import { componentTable } from '#protocols/devcluster/components';
 import type { ConsoleCluster, ConsoleNode, ConsoleSettings } from '#protocols/devcluster/console';
 import { createTimeoutSignal } from '#support/async/timeout-signal';
@@ -18,6 +19,7 @@ export function createClusterInfo(
   { cluster }: ConsoleSettings,
   services: ServiceClient,
   probeNodes: ProbeNodes,
+  readAliases: ReadAliases = () => undefined,
 ): () => Promise<ConsoleCluster> {
   let lastKnownAgents: readonly RegisteredAgent[] = [];
   // A node stays here after the master has forgotten it, so that it can be shown as failed.
@@ -32,7 +34,8 @@ export function createClusterInfo(
     const probedNodes = await probeNodes([...cluster.nodes, ...[...addedNodes.values()].sort(compareNames)]);
     for (const node of probedNodes) if (!belongsToCluster(node)) addedNodes.delete(node.name);
 
-    return { ...cluster, version: componentTable.console.version, nodes: probedNodes.filter(belongsToCluster) };
+    const dns = cluster.dns && { dns: { ...cluster.dns, aliases: readAliases() ?? cluster.dns.aliases } };
+    return { ...cluster, ...dns, version: componentTable.console.version, nodes: probedNodes.filter(belongsToCluster) };
   };
 }
 

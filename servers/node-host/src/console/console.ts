@@ -1,6 +1,7 @@
 import type { ServerResponse } from 'node:http';
 import { dirname, join } from 'node:path';
 import type { Duplex } from 'node:stream';
+import { createAliasReader } from '#protocols/devcluster/alias-file';
 import type { ConsoleSettings } from '#protocols/devcluster/console';
 import { nodeFiles } from '#protocols/devcluster/node-files';
 import type { ServiceContext } from '#protocols/devcluster/service';
@@ -47,7 +48,7 @@ export function createConsole(
       : []),
   ];
   const probeNodes = createNodeProbe(settings, network, services, clock);
-  const describeCluster = createClusterInfo(settings, services, probeNodes);
+  const describeCluster = createClusterInfo(settings, services, probeNodes, createAliasReader(context.env));
   const events = createEventHub(sources, { name: 'cluster', document: describeCluster }, clock, log);
   const isUnresponsive = createUnresponsiveCheck(settings, network, clock);
   // The first address in `consoles` is this console's own.

@@ -1,4 +1,5 @@
 import type { OnReadOpts, Socket } from 'node:net';
+import { createAliasReader, type ReadAliases } from '#protocols/devcluster/alias-file';
 import type { ServiceContext } from '#protocols/devcluster/service';
 import type { BalancerSettings } from '#protocols/marathon-lb/settings';
 import type { Exchange } from '#support/http/relay/exchange';
@@ -16,6 +17,7 @@ export interface Balancer extends RequestRecorder {
   readonly context: ServiceContext;
   readonly addCrashNote: AddCrashNote;
   readonly watchHost: WatchHost;
+  readonly readAliases: ReadAliases;
   routes: Routes;
   /** The round-robin counter of each backend, by the backend's key. */
   readonly turns: Map<string, number>;
@@ -61,6 +63,7 @@ export function createBalancer(settings: BalancerSettings, context: ServiceConte
       context.clock,
     ),
     watchHost: createHostWatch(context),
+    readAliases: createAliasReader(context.env),
     routes: buildRoutes({ apps: [], pods: [] }, settings),
     turns: new Map(),
     failedAt: new Map(),

@@ -125,7 +125,7 @@ async function handleRequest(balancer: Balancer, exchange: Exchange): Promise<vo
 }
 
 function routeRequest(balancer: Balancer, { client: { socket }, request }: Exchange): RouteTarget | ProxyReply {
-  const { routes, settings } = balancer;
+  const { routes, settings, readAliases } = balancer;
   const port = socket.localPort ?? 0;
   const call = {
     frontend: findFrontend(balancer, port),
@@ -136,5 +136,5 @@ function routeRequest(balancer: Balancer, { client: { socket }, request }: Excha
     serverName: 'encrypted' in socket ? (socket as TLSSocket).servername || '' : undefined,
     mayBeBrowser: settings.gateway === undefined || socket.remoteAddress === settings.gateway,
   };
-  return routeCall(routes, call, settings);
+  return routeCall(routes, call, { browsers: settings.browsers, clusterNames: settings.clusterNames, readAliases });
 }

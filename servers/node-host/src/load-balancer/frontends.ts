@@ -1,6 +1,7 @@
 /** Chooses the backend for an HTTP request by marathon-lb's rules, or the response if no app gets the request. */
 
 import { isIP } from 'node:net';
+import type { ReadAliases } from '#protocols/devcluster/alias-file';
 import { isHostName } from '#protocols/marathon-lb/labels';
 import type { BalancerSettings } from '#protocols/marathon-lb/settings';
 import { isClusterHostName } from '#support/http/host-names';
@@ -35,7 +36,7 @@ export interface RouteTarget extends Pick<IncomingCall, 'host' | 'path' | 'port'
   suffix?: string;
 }
 
-type FrontendSettings = Pick<BalancerSettings, 'browsers' | 'clusterNames'>;
+type FrontendSettings = Pick<BalancerSettings, 'browsers' | 'clusterNames'> & { readAliases?: ReadAliases };
 
 export function routeCall(routes: Routes, call: IncomingCall, settings: FrontendSettings): RouteTarget | ProxyReply {
   const name = call.host.replace(/:\d*$/, '').toLowerCase();
@@ -141,9 +142,11 @@ function applyLabels(
   return { backend, host: virtualHost ?? virtualHosts[0] ?? host, path: rest, port };
 }
 
-function isKnownName(routes: Routes, name: string, { browsers, clusterNames }: FrontendSettings): boolean {
+function isKnownName(routes: Routes, name: string, { browsers, clusterNames, readAliases }: FrontendSettings): boolean {
   if (isClusterHostName(name) || name.endsWith(`.${browsers.domain}`) || routes.byHost.has(name)) return true;
-  return clusterNames.some((known) => (known.startsWith('.') ? name.endsWith(known) : name === known));
+  if (clusterNames.some((known) => known.startsWith('.') && name.endsWith(known))) return true;
+  const aliases = readAliases?.();
+  return aliases ? Object.hasOwn(aliases, name) : clusterNames.includes(name);
 }
 
 const isLocalName = (name: string): boolean => name === 'localhost' || isIP(name.replace(/^\[|\]$/g, '')) !== 0;

@@ -1,5 +1,6 @@
 // Keeps the refused connections, each with the tasks that may have opened it.
-import type { RefusedConnection } from '#protocols/devcluster/refused-connections';
+import type { FailedLookup } from '#protocols/devcluster/failed-lookups';
+import { type RefusedConnection, unresolvedPort } from '#protocols/devcluster/refused-connections';
 import type { RouterSettings } from '#protocols/devcluster/router';
 import { isReachable } from './policy.ts';
 import { findSuspectsAtAddress, findSuspectsOnNode } from './suspects.ts';
@@ -18,6 +19,8 @@ type RefusalSettings = Pick<RouterSettings, 'allowed' | 'aliases' | 'nodes'>;
 
 export interface RefusalList {
   add(refusal: Refusal, at: number): void;
+  /** Adds the new ones of all failed look-ups, and forgets the names that aren't among them any more. */
+  setUnresolved(lookups: readonly FailedLookup[]): void;
   /** Forgets the refusals of the hosts that these settings newly list, or give an alias. */
   applySettings(settings: RefusalSettings): void;
   /** Whether a refusal up to this time still waits for its tasks. */
@@ -34,6 +37,8 @@ export interface RefusalList {
 
 /** Beyond this number of entries or of waiting refusals, the least recent one is forgotten. */
 export const maxEntries = 500;
+/** Only the latest failed look-ups count, so that they leave room for the refused connections. */
+const maxUnresolved = 100;
 /** A refusal waits this long for a task that is starting, or for a master. */
 export const maxWaitMs = 5000;
 
@@ -49,15 +54,26 @@ export function createRefusalList(firstSettings: RefusalSettings): RefusalList {
     entries.set(key, { host, port, protocol, source, tasks, firstAt, lastAt: Math.max(lastAt, at) });
     if (entries.size > maxEntries) entries.delete(entries.keys().next().value!);
   };
+  const add: RefusalList['add'] = (refusal, at) => {
+    if (pending.push({ ...refusal, at }) > maxEntries) pending.shift();
+  };
+  const forget = (isObsolete: (refusal: Pick<Refusal, 'host' | 'port'>) => boolean) => {
+    pending = pending.filter((refusal) => !isObsolete(refusal));
+    for (const [key, entry] of entries) if (isObsolete(entry)) entries.delete(key);
+  };
+  let knownLookups = new Set<string>();
   return {
-    add(refusal, at) {
-      if (pending.push({ ...refusal, at }) > maxEntries) pending.shift();
+    add,
+    setUnresolved(all) {
+      const lookups = all.toSorted((a, b) => a.lastAt - b.lastAt).slice(-maxUnresolved);
+      const names = new Set(lookups.map(({ name }) => name));
+      forget(({ host, port }) => port === unresolvedPort && !names.has(host));
+      for (const { name, client, lastAt } of lookups.filter((each) => !knownLookups.has(JSON.stringify(each))))
+        add({ client, host: name, port: unresolvedPort, protocol: 'udp' }, lastAt);
+      knownLookups = new Set(lookups.map((each) => JSON.stringify(each)));
     },
     applySettings(next) {
-      const isSolved = (refusal: Pick<Refusal, 'host' | 'port'>) =>
-        isReachable(next, refusal) && !isReachable(settings, refusal);
-      pending = pending.filter((refusal) => !isSolved(refusal));
-      for (const [key, entry] of entries) if (isSolved(entry)) entries.delete(key);
+      forget((refusal) => isReachable(next, refusal) && !isReachable(settings, refusal));
       settings = next;
     },
     hasPending: (until) => pending.some(({ at }) => at <= until),

@@ -10,6 +10,7 @@ import type { Logger } from '#support/logging/logger';
 import { systemClock } from '#support/time/clock';
 import { createRefusalList, type Refusal } from './refusal-list.ts';
 import { listTaskSpans, type MasterState, type TaskSpan } from './task-spans.ts';
+import { fetchUnresolvedNames } from './unresolved-names.ts';
 
 export interface RefusalLog {
   /** Is called at most once a second for each client, host and port. */
@@ -43,6 +44,7 @@ export async function startRefusalLog(
     return attribution;
   };
   const listRefusals = async (): Promise<RefusedConnection[]> => {
+    refusals.setUnresolved(await fetchUnresolvedNames(settings));
     const askedAt = Date.now();
     for (let round = 0; refusals.hasPending(askedAt) && Date.now() - askedAt < responseDelay.maxMs; round++) {
       if (round > 0) await sleep(responseDelay.stepMs);

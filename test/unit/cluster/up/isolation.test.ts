@@ -129,6 +129,21 @@ describe('up', () => {
     expect(notes).toEqual(['The new network.allowed adds api, and removes db']);
   });
 
+  it.each(['[db]', 'all'])(
+    'restarts no node for other aliases, and stores them for the nodes (%s)',
+    async (allowed) => {
+      const readAliases = () => readFile(join(context.records.paths.cluster('test').folder, 'aliases.json'), 'utf8');
+      await bringUp(allowed);
+      expect(await bringUp(allowed, '  aliases: { Pay.example.com: /pay }')).toEqual({
+        outcome: 'changed',
+        calls: [],
+      });
+      expect(await readAliases()).toBe('{"pay.example.com":"/pay"}');
+      expect(await bringUp(allowed)).toEqual({ outcome: 'changed', calls: [] });
+      expect(await readAliases()).toBe('{}');
+    },
+  );
+
   it('keeps the list when the key disappears, and says so', async () => {
     await bringUp('[db]');
     expect(await bringUp(undefined)).toEqual({ outcome: 'unchanged', calls: [] });

@@ -47,13 +47,14 @@ export async function readRouteSettings(
   };
   const stored = await readNodeFile<FetchSettings>(nodeFiles.fetchSettings);
   const withPasswords = await readNodeFile<Record<string, string>>(nodeFiles.proxyPasswords);
+  const aliases = Object.keys((await readNodeFile<object>(nodeFiles.aliases)) ?? {});
   const isInContainer = readServerSettings(env).nodeContainer !== undefined;
   // All networks of a node's container are the cluster's, and tasks have their addresses in them.
   const interfaces = isInContainer ? Object.values(networkInterfaces()).flat() : [];
   return {
     variables: { ...stored?.shellVariables, ...selectProxyVariables({ ...env, ...withPasswords }) },
     certificates: stored?.certificates,
-    clusterHosts: [...(stored?.clusterHosts ?? []), ...interfaces.flatMap((each) => each?.cidr ?? [])],
+    clusterHosts: [...(stored?.clusterHosts ?? []), ...aliases, ...interfaces.flatMap((each) => each?.cidr ?? [])],
     isInContainer,
   };
 }

@@ -133,3 +133,12 @@ it.each([{ allowed: ['db.test:5432'] }, { allowed: [], aliases: ['db.test'] }])(
     expect(list.list().map(({ isAddressOutdated }) => isAddressOutdated)).toEqual([undefined, true]);
   },
 );
+
+it('lists a name that failed to resolve until it has resolved', () => {
+  const list = createList(nodeAddress);
+  list.setUnresolved([{ name: 'pay.test', client: nodeAddress, lastAt: at }]);
+  list.attribute([], at);
+  expect(list.list()).toMatchObject([{ host: 'db.test' }, { host: 'pay.test', port: 0, source: 'node-1' }]);
+  list.setUnresolved([]);
+  expect(list.list()).toMatchObject([{ host: 'db.test' }]);
+});
