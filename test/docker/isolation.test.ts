@@ -81,8 +81,12 @@ describe.skipIf(none)('an isolated cluster', () => {
     expect(await connect(production, api)).toEqual({ [production]: refused, [api]: refused });
     await expect.poll(() => fetchPage(store.id)).toBe('started\nstarted\n');
 
+    const readRouterId = async () =>
+      (await docker.call<{ Id: string }>('GET', `${containerPath('router')}/json`)).json.Id;
+    const routerId = await readRouterId();
     expect((await up(['api.example.org:443'])).code).toBe(0);
     expect(await connect(...Object.keys(onlyApi))).toEqual(onlyApi);
+    expect(await readRouterId(), 'the router keeps running').toBe(routerId);
 
     // A task with an image has an address of its own.
     const { json: node } = await docker.call<{ Config: { Image: string } }>('GET', `${containerPath('node-1')}/json`);

@@ -182,7 +182,10 @@ describe("the router's container", () => {
       async createContainer({
         _query: { name },
         _body: { Labels, Env },
-      }: Record<string, { name: string; Labels: object; Env: string[] }>) {
+      }: {
+        _query: { name: string };
+        _body: { Labels: object; Env: string[] };
+      }) {
         if (containers.has(name)) return failWith(409);
         containers.set(name, { Labels, Env, Status: 'created' });
         return getContainer(name);
