@@ -10,6 +10,9 @@ export const recoveryTimeOf = (incident: Incident): string | undefined =>
 export const isProblem = (incident: Incident): boolean =>
   !incident.isExpected && recoveryTimeOf(incident) === undefined;
 
+/** Whether an incident counts against its app's state. A refusal doesn't, since the app may work well without that host. */
+export const impairsApp = (incident: Incident): boolean => isProblem(incident) && incident.kind !== 'refused';
+
 /** Whether an incident names an app or pod, and not a node or a job. */
 export const hasKnownApp = ({ app }: Incident): boolean => app.startsWith('/');
 

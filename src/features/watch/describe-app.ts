@@ -5,7 +5,7 @@ import type { RuntimeState, WorkloadState } from '../app-state/judge.ts';
 import { hasOutlastedCrashes } from '../app-state/recovery.ts';
 import type { Diagnosis } from '../diagnosis/diagnose.ts';
 import { describeWithoutCounts } from '../diagnosis/text.ts';
-import { isProblem } from '../incidents/state.ts';
+import { impairsApp, isProblem } from '../incidents/state.ts';
 import type { Incident } from '../incidents/types.ts';
 import type { AppState, AppStatus } from './status.ts';
 
@@ -57,7 +57,7 @@ function describeDiagnosis(diagnosis: Diagnosis, incidents: readonly Incident[])
 
 /** Whether an incident still concerns an app that runs and has no diagnosis. */
 function isUnrecovered(incident: Incident, now: number): boolean {
-  if (!isProblem(incident)) return false;
+  if (!impairsApp(incident)) return false;
   return incident.kind === 'ended' ? !hasOutlastedCrashes(incident, now) : incident.kind !== 'unhealthy';
 }
 
