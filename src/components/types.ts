@@ -60,6 +60,8 @@ export interface Allocation {
   forwarded?: boolean;
   /** Whether the forwarder is reached through Docker's API, instead of running in this machine's network. */
   isTunneled?: true;
+  /** Whether the tunnel leads to a daemon that shares this machine's nameservers and folders. */
+  hasLocalDaemon?: true | undefined;
   /** Whether a probe has found that tasks' bind mounts don't lead to the nodes' volumes, as behind WSL's proxy for Docker. */
   bindsMissVolumes?: true | undefined;
   /** In Docker, the image of devcluster's own servers that the cluster got last. */

@@ -82,9 +82,10 @@ export function makePlan(input: PlanInput): ClusterPlan {
       }),
     };
   });
-  // A cluster behind a tunnel has the nameservers of the engine's machine.
-  const hostNameservers = allocation.isTunneled ? undefined : selectHostNameservers({ config, allocation });
-  const tunnel = allocation.isTunneled && { isTunneled: allocation.isTunneled };
+  const { isTunneled, hasLocalDaemon } = allocation;
+  // A cluster behind a tunnel to another machine has the nameservers of that machine.
+  const hostNameservers = isTunneled && !hasLocalDaemon ? undefined : selectHostNameservers({ config, allocation });
+  const tunnel = isTunneled && { isTunneled, ...(hasLocalDaemon && { hasLocalDaemon }) };
   const router = planRouter({ config, allocation }, nodes.flatMap(servicesOf), listNameservers({ config, allocation }));
   return {
     name: config.name,

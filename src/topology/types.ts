@@ -72,6 +72,8 @@ export interface ClusterPlan {
     sudoUid?: number | undefined;
     /** Whether it is reached through Docker's API, instead of running in this machine's network. */
     isTunneled?: true | undefined;
+    /** Whether the tunnel leads to a daemon that shares this machine's folders. @internal */
+    hasLocalDaemon?: true | undefined;
   };
   /** The gateway of an isolated cluster's network, with the list that is in force. @internal */
   router?: RouterSpec;

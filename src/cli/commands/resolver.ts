@@ -54,7 +54,7 @@ export async function run(context: Context<'resolver'>): Promise<void> {
 /** Looks up the leading master through this machine's resolver, retrying for `timeoutMs`, and prints the result. */
 async function printStatus(
   context: Context<'resolver'>,
-  { record }: CliCluster,
+  { record, plan }: CliCluster,
   { installed, timeoutMs }: { installed: boolean; timeoutMs: number },
 ): Promise<void> {
   const { domain } = record.config.network;
@@ -63,9 +63,10 @@ async function printStatus(
     (found) => found.address,
     () => undefined,
   );
+  const remedy = plan.portForwarder?.isTunneled ? '' : adaptCommands('; `devcluster resolver install` changes that');
   const notFound = installed
     ? `This machine does not find ${name}, though its resolver was told of '${record.name}'.`
-    : adaptCommands`This machine does not find ${name}; \`devcluster resolver install\` changes that.`;
+    : `This machine does not find ${name}${remedy}.`;
   const text = address ? `This machine finds ${name} at ${address}.` : notFound;
   context.output.result({ installed, domain, finds: address !== undefined }, text);
 }

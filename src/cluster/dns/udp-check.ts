@@ -18,10 +18,16 @@ export async function describeMissingUdp(plan: ClusterPlan): Promise<{ title: st
       () => false,
     );
   if (!(await responds('tcp')) || (await responds('udp'))) return undefined;
-  if (plan.portForwarder?.isTunneled)
+  const { isTunneled, hasLocalDaemon } = plan.portForwarder ?? {};
+  const remedy = hasLocalDaemon
+    ? ' With this Docker, only a new cluster with `network.allowed: all` has no tunnel.'
+    : '';
+  if (isTunneled)
     return {
       title: "The tunnel through Docker's API carries no UDP, so Mesos-DNS answers here only over TCP (dig +tcp)",
-      hint: adaptCommands("Tasks and `devcluster dns` aren't affected, but this machine's resolver needs UDP."),
+      hint:
+        adaptCommands("Tasks and `devcluster dns` aren't affected, but `devcluster resolver install` needs UDP.") +
+        remedy,
     };
   return {
     title: "Docker doesn't forward UDP to this machine, so Mesos-DNS answers here only over TCP (dig +tcp)",

@@ -30,7 +30,7 @@ import { probeNetwork } from './network/probe.ts';
 import { waitForReleasedPorts } from './network/released-ports.ts';
 import { areOnLoopbackDevice, upstreamResolvers } from './network/resolvers.ts';
 import { chooseServicePorts } from './network/service-ports.ts';
-import { findEnclosingRoute, formatSubnet, type Subnet } from './network/subnets.ts';
+import { findEnclosingRoute, formatSubnet, type HostRoute, type Subnet } from './network/subnets.ts';
 import {
   adaptRoute,
   decideRoute,
@@ -38,6 +38,7 @@ import {
   findExistingRoute,
   hasAddressPerNode,
   type Route,
+  replacesPublishedPorts,
   routeOf,
 } from './route.ts';
 import { bindReachesVolume, isDaemonElsewhere, supportsSubpaths } from './task-mounts.ts';
@@ -106,10 +107,11 @@ async function reserveForRoute(
   const runningNodes = new Set(liveContainers.map(({ node }) => node));
   // After an interrupted command, the forwarder may still hold the ports of nodes that have ended.
   const isForwarderRunning = liveContainers.some(({ kind }) => kind === 'port-forwarder');
+  const isElsewhere = isTunneled && !replacesPublishedPorts(machine);
   // A running cluster keeps its nameservers, since other ones would restart its nodes. A cluster also works without them.
-  const needsEngineResolvers = !isThisMachine && !isTunneled;
+  const needsEngineResolvers = !isThisMachine && !isElsewhere;
   const known = {
-    general: isTunneled ? stored?.resolvers : stored?.engineResolvers,
+    general: isElsewhere ? stored?.resolvers : stored?.engineResolvers,
     dockerHost: stored?.dockerHostResolvers,
   };
   const keepsResolvers = liveContainers.length > 0 && known.dockerHost && (known.general || !needsEngineResolvers);
@@ -151,7 +153,7 @@ async function reserveForRoute(
   const findResolvers = async (docker: Docker) => {
     const { nameservers } = (await view) ?? {};
     if (!nameservers || (await detectSeparateNetwork())) return known;
-    const machineResolvers = isTunneled ? undefined : upstreamResolvers();
+    const machineResolvers = isElsewhere ? undefined : upstreamResolvers();
     const probe = { ...(await describeProbe()), nameservers, machineResolvers, networkCreated: networkAndVolumes };
     return findEngineResolvers(docker, { ...probe, isIsolated: request.isIsolated });
   };
@@ -164,8 +166,10 @@ async function reserveForRoute(
   const allocation = {
     ...inDocker,
     forwarded,
+    ...(isTunneled && { isTunneled }),
     // A job's own nameserver is often Docker's stub on a loopback address, or can't be reached from the engine's machine.
-    ...(isTunneled && { isTunneled, resolvers: general ?? [] }),
+    ...(isElsewhere && { resolvers: general ?? [] }),
+    hasLocalDaemon: (isTunneled && !isElsewhere) || undefined,
     engineResolvers: needsEngineResolvers ? general : undefined,
     prefersEngineResolvers: (needsEngineResolvers && areOnLoopbackDevice(inDocker.resolvers ?? [])) || undefined,
     dockerHostResolvers: dockerHost,
@@ -310,12 +314,14 @@ function toDockerAllocation(
   };
 }
 
-function describeSubnet(subnet: Subnet, routes: readonly Subnet[]): string {
-  const enclosingRoute = findEnclosingRoute(subnet, routes);
-  const hidden = enclosingRoute
-    ? ` This machine has a route to ${formatSubnet(enclosingRoute)}, perhaps a VPN's: while the cluster exists, it hides hosts there with the same addresses. Another network.subnet avoids that.`
-    : '';
-  return formatSubnetNote(formatSubnet(subnet)) + hidden;
+function describeSubnet(subnet: Subnet, routes: readonly HostRoute[]): string {
+  const note = formatSubnetNote(formatSubnet(subnet));
+  const route = findEnclosingRoute(subnet, routes);
+  if (!route) return note;
+  const effect = route.table
+    ? `it is in the routing table ${route.table}, so it may take the requests that are meant for the cluster`
+    : 'while the cluster exists, it hides hosts there with the same addresses';
+  return `${note} This machine has a route to ${formatSubnet(route)}, perhaps a VPN's: ${effect}. Another network.subnet avoids that.`;
 }
 
 /** Converts an allocation back to the form in which its ports were reserved: as published on the host machine. */

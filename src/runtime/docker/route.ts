@@ -54,6 +54,14 @@ export function adaptRoute(
 }
 
 /**
+ * Whether a tunnel to this engine only stands in for published ports, as with Docker Desktop or rootless Docker. The
+ * cluster then has this machine's nameservers and folders, like an open one.
+ */
+export function replacesPublishedPorts(machine: EngineMachine): boolean {
+  return decideRoute(machine, undefined) === 'published';
+}
+
+/**
  * Whether the engine can open ports at a loopback address for each node. One in a virtual machine only publishes on
  * 127.0.0.1, and a rootless one can use a port only once, whatever the address.
  * @param isRequested whether the user knows better than the description of the machine

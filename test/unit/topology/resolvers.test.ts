@@ -21,3 +21,20 @@ it.each<RawConfig>([
 ])("a cluster with configured resolvers doesn't depend on the machine's: %j", (raw) => {
   expect(planOf(raw, [])).toEqual(planOf(raw, ['10.9.9.9']));
 });
+
+it.each([
+  [true, ['10.9.9.9']],
+  [undefined, undefined],
+] as const)(
+  "a tunneled cluster only follows the machine's nameservers with a local daemon (%s)",
+  (hasLocalDaemon, expected) => {
+    const config = applyDefaults({}, 'test');
+    const allocation = {
+      ...makeAllocation(config),
+      resolvers: ['10.9.9.9'],
+      isTunneled: true,
+      hasLocalDaemon,
+    } as const;
+    expect(makePlan({ config, allocation, runtime: 'docker', engine: 'embedded' }).hostNameservers).toEqual(expected);
+  },
+);

@@ -52,7 +52,7 @@ async function describeHostPaths(
         app: id,
         text: `${id} won't find your files: the Docker engine can't see ${path}, since it is on another machine or doesn't share that folder`,
       };
-    return plan.portForwarder?.isTunneled
+    return plan.portForwarder?.isTunneled && !plan.portForwarder.hasLocalDaemon
       ? { app: id, text: `${id} mounts ${path} of the Docker daemon's machine, which may differ from that path here` }
       : [];
   });

@@ -42,6 +42,8 @@ export interface NetworkRequest {
   local: boolean;
   isIpv4Only?: boolean | undefined;
   isIsolated?: boolean | undefined;
+  /** These replace the cluster's labels, for a network that belongs to no cluster. */
+  Labels?: Record<string, string>;
 }
 
 /**
@@ -216,7 +218,7 @@ async function tryCreate(docker: Docker, request: NetworkRequest, subnet: Subnet
           },
         ],
       },
-      Labels: {
+      Labels: request.Labels ?? {
         [labels.cluster]: request.cluster,
         [labels.kind]: 'network',
         [labels.folder]: request.folder,
@@ -237,7 +239,7 @@ async function tryCreate(docker: Docker, request: NetworkRequest, subnet: Subnet
 export function readHostNetworks(local: boolean): HostNetworks {
   if (!local) return { routes: [], needed: [] };
   return valueOr(
-    () => ({ routes: parseRoutes(readFileSync('/proc/net/route', 'latin1')), needed: upstreamResolvers() }),
+    () => ({ routes: parseRoutes(readFileSync('/proc/net/fib_trie', 'latin1')), needed: upstreamResolvers() }),
     { routes: [], needed: [] },
   );
 }

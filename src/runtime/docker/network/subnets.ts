@@ -24,9 +24,14 @@ export function candidateSubnets(cluster: string): Subnet[] {
   );
 }
 
+export interface HostRoute extends Subnet {
+  /** The number of its routing table, unless that is the main one. A VPN's table usually comes before the main one. */
+  table?: string;
+}
+
 /** The networks that this machine reaches. */
 export interface HostNetworks {
-  routes: readonly Subnet[];
+  routes: readonly HostRoute[];
   /** Addresses that must stay reachable, whatever the routes are: its resolvers. */
   needed: readonly string[];
 }
@@ -34,23 +39,27 @@ export interface HostNetworks {
 /**
  * Drops the candidates that are taken, and sorts the rest so that those which hide the fewest addresses from this
  * machine come first. A subnet within a wider route, such as a VPN's to 10.0.0.0/8, works because the narrower route
- * wins, but it hides the VPN's hosts with the same addresses.
+ * wins, but it hides the VPN's hosts with the same addresses. A route in another table may win although it is wider,
+ * so the subnets within it come last.
  */
 export function rankSubnets(candidates: readonly Subnet[], { routes, needed }: HostNetworks): Subnet[] {
   const hosts = needed.map((address) => ({ base: parseIPv4(address) ?? 0, bits: 32 }));
   const isTaken = (candidate: Subnet) =>
     [...hosts, ...routes.filter(({ bits }) => bits >= candidate.bits)].some((other) => overlap(other, candidate));
-  const enclosingPrefixLength = (candidate: Subnet) => findEnclosingRoute(candidate, routes)?.bits ?? 0;
-  return candidates
-    .filter((candidate) => !isTaken(candidate))
-    .sort((a, b) => enclosingPrefixLength(a) - enclosingPrefixLength(b));
+  const rank = (candidate: Subnet) => rankRoute(findEnclosingRoute(candidate, routes));
+  return candidates.filter((candidate) => !isTaken(candidate)).sort((a, b) => rank(a) - rank(b));
 }
 
-/** The narrowest route that includes the subnet, except for the parts of a default route. */
-export function findEnclosingRoute(subnet: Subnet, routes: readonly Subnet[]): Subnet | undefined {
+/** The higher a route's rank, the more it harms a subnet within it. */
+function rankRoute(route: HostRoute | undefined): number {
+  return route ? route.bits + (route.table ? 32 : 0) : 0;
+}
+
+/** Finds the most harmful route that includes the subnet, except for the parts of a default route. */
+export function findEnclosingRoute(subnet: Subnet, routes: readonly HostRoute[]): HostRoute | undefined {
   return routes
     .filter((route) => route.bits >= 8 && route.bits < subnet.bits && overlap(route, subnet))
-    .sort((a, b) => b.bits - a.bits)[0];
+    .sort((a, b) => rankRoute(b) - rankRoute(a))[0];
 }
 
 /** Parses `10.1.2.0/24`; undefined if it is invalid or has bits set after the prefix. */
@@ -98,21 +107,20 @@ export function addressOf(subnet: Subnet, n: number): string | undefined {
 }
 
 /**
- * The subnets with routes on this system: parses Linux's /proc/net/route, with addresses in hexadecimal, little endian.
+ * Parses Linux's /proc/net/fib_trie, which has all routing tables, whereas /proc/net/route only has the main one. Each
+ * address there is followed by a line for each of its routes. Source: fib_trie_seq_show in net/ipv4/fib_trie.c of Linux.
  */
-export function parseRoutes(text: string): Subnet[] {
-  return text
-    .split('\n')
-    .slice(1)
-    .flatMap((line) => {
-      const [, destination, , , , , , mask] = line.trim().split(/\s+/);
-      if (!destination || !mask || destination === '00000000') return [];
-      return [{ base: littleEndian(destination), bits: Math.clz32(~littleEndian(mask)) }];
-    });
-}
-
-function littleEndian(hex: string): number {
-  return Buffer.from(hex, 'hex').readUInt32LE(0);
+export function parseRoutes(text: string): HostRoute[] {
+  const routes: HostRoute[] = [];
+  let table: string | undefined;
+  let base = 0;
+  for (const line of text.split('\n')) {
+    if (/^\S/.test(line)) table = /^Id (\d+):/.exec(line)?.[1];
+    base = parseIPv4(/\|-- (\S+)/.exec(line)?.[1] ?? '') ?? base;
+    const bits = Number(/^\s+\/(\d+) \S+ (UNICAST|BLACKHOLE|UNREACHABLE|PROHIBIT)\b/.exec(line)?.[1] ?? 0);
+    if (bits > 0) routes.push({ base, bits, ...(table && { table }) });
+  }
+  return routes;
 }
 
 function sizeOf(bits: number): number {

@@ -18,6 +18,7 @@ import {
   type ExistingRoute,
   hasAddressPerNode,
   type Route,
+  replacesPublishedPorts,
 } from '../../../../src/runtime/docker/route.ts';
 
 const readRecordedInfo = (name: string): EngineSystemInfo =>
@@ -164,6 +165,13 @@ describe('the route of a cluster', () => {
     const machine = describeMachine({ ...products["a job's container"], endpoint: atHost('localhost') });
     expect(decideRoute(machine, undefined)).toBe('published');
   });
+});
+
+it("only a laptop's tunnel replaces published ports", () => {
+  const names = Object.entries(products).flatMap(([name, each]) =>
+    replacesPublishedPorts(describeMachine(each)) ? name : [],
+  );
+  expect(names).toEqual(['rootless Docker', 'Docker Desktop under WSL', 'Colima on a Mac', 'OrbStack on a Mac']);
 });
 
 it("nodes mount the target of a link to the daemon's socket", () => {

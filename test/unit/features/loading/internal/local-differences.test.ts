@@ -52,3 +52,9 @@ it("says that host paths are the daemon's in a cluster with a tunnel", async () 
     },
   ]);
 });
+
+it("doesn't warn of host paths if the tunnel leads to a local daemon", async () => {
+  const plan = { runtime: 'docker', portForwarder: { isTunneled: true, hasLocalDaemon: true } } as ClusterPlan;
+  const definitions = toDefinitions('app.json', { id: '/shop', container: { volumes: [{ hostPath: '/srv' }] } });
+  expect(await describeLocalDifferences({ plan, runtime: {} as Runtime }, [definitions])).toEqual([]);
+});

@@ -88,11 +88,28 @@ describe('the subnet of a cluster', () => {
     expect(addressOf(subnet('10.231.7.0/29'), 6)).toBeUndefined();
   });
 
-  it("avoids the routes in Linux' routing table", () => {
-    const table =
-      'Iface\tDestination\tGateway\tFlags\tRefCnt\tUse\tMetric\tMask\n' +
-      'eth0\t00000000\t0101A8C0\t0003\t0\t0\t0\t00000000\n' +
-      'tun0\t0000D20A\t00000000\t0001\t0\t0\t0\t0000FFFF\n';
-    expect(parseRoutes(table).map(formatSubnet)).toEqual(['10.210.0.0/16']);
+  it("avoids the routes in all of Linux's routing tables", () => {
+    const tables = `Id 52:
+  +-- 0.0.0.0/0 2 0 2
+     |-- 0.0.0.0
+        /0 universe UNICAST
+     |-- 10.0.0.0
+        /24 universe THROW
+        /8 link UNICAST
+Main:
+  +-- 0.0.0.0/0 3 0 5
+     |-- 10.210.0.0
+        /16 link UNICAST
+     |-- 127.0.0.0
+        /8 host LOCAL
+`;
+    expect(parseRoutes(tables)).toEqual([{ ...subnet('10.0.0.0/8'), table: '52' }, subnet('10.210.0.0/16')]);
+  });
+
+  it('lies within a route of the main table rather than one of another table', () => {
+    const routes = [{ ...subnet('10.0.0.0/8'), table: '52' }, subnet('172.16.0.0/12'), subnet('192.168.0.0/16')];
+    const [first] = rankSubnets(candidateSubnets('demo'), { routes, needed: [] });
+    expect(formatSubnet(first!)).toMatch(/^172\./);
+    expect(findEnclosingRoute(subnet('10.1.2.0/24'), [subnet('10.1.0.0/16'), ...routes])?.table).toBe('52');
   });
 });
