@@ -379,8 +379,15 @@ export interface Runtime {
   fetchListInForce?(router: RouterSpec): Promise<readonly string[]>;
   /** Only a runtime that can isolate a cluster has this. */
   inspectRouter?(router: RouterSpec): Promise<RouterReport>;
-  /** Checks what is known beforehand, and changes nothing. @throws DevclusterError CANNOT_ISOLATE @internal */
-  assertCanIsolate?(settings: Pick<AllocationRequest, 'dockerNetworks' | 'publish' | 'subnet'>): Promise<void>;
+  /**
+   * Tries a router in a temporary network, and changes no cluster.
+   * @param cluster decides the nodes' image, which the later steps use too
+   * @throws DevclusterError CANNOT_ISOLATE @internal
+   */
+  assertCanIsolate?(
+    settings: Pick<AllocationRequest, 'dockerNetworks' | 'publish' | 'subnet'>,
+    cluster?: { existing: { name: string; image?: string | undefined }; timeoutSeconds?: number },
+  ): Promise<void>;
   /** Whether the gateway of the cluster's network is a router; undefined if there is no network. @internal */
   hasIsolatedNetwork?(cluster: string): Promise<boolean | undefined>;
   /** Whether it is certain that a new cluster would get the port forwarder in this machine's network. @internal */

@@ -1,4 +1,6 @@
 // Isolated clusters in an engine of their own, whose machine has a mock of production and no other way out.
+import { writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { StatusDocument } from '../../src/cluster/status.ts';
 import { connectScript, nameserver, readOutcomes, startMockProduction } from '../support/mock-production.ts';
@@ -33,6 +35,19 @@ async function startEngineBesideProduction(): Promise<OwnEngine> {
   onTestFinished(await startMockProduction(engine.prefix));
   await engine.start();
   return engine;
+}
+
+/** Imitates a kernel without nftables: no container gets a socket for netfilter. */
+async function denyNetfilter({ socketPath }: OwnEngine): Promise<void> {
+  const [netlink, netfilter, protocolNotSupported] = [16, 12, 93];
+  const args = [
+    { index: 0, value: netlink, op: 'SCMP_CMP_EQ' },
+    { index: 2, value: netfilter, op: 'SCMP_CMP_EQ' },
+  ];
+  const syscalls = [{ names: ['socket'], action: 'SCMP_ACT_ERRNO', errnoRet: protocolNotSupported, args }];
+  const [profile, settings] = [join(dirname(socketPath), 'seccomp.json'), join(dirname(socketPath), 'daemon.json')];
+  await writeFile(profile, JSON.stringify({ defaultAction: 'SCMP_ACT_ALLOW', syscalls }));
+  await writeFile(settings, JSON.stringify({ 'seccomp-profile': profile }));
 }
 
 /** @param socketPath the engine's, or that of a proxy before it */
@@ -159,6 +174,32 @@ describe.skipIf(none)('an isolated cluster', () => {
     expect(await fetchPage()).toContain('<html');
     const expected = { ...onlyApi, 'tcp:host.docker.internal:443': reached };
     expect(await connect(...Object.keys(expected))).toEqual(expected);
+  });
+
+  it("isn't stopped for an isolation that the kernel can't enforce", { tags: ['release'] }, async () => {
+    const engine = await startOwnEngine();
+    onTestFinished(() => engine.close());
+    await denyNetfilter(engine);
+    await engine.start();
+    const { workspace, docker, up, fetchPage } = await openProject(engine);
+    const listObjects = async () => {
+      const lists = ['/containers/json?all=1', '/networks'].map((path) => docker.call<{ Id: string }[]>('GET', path));
+      return (await Promise.all(lists)).flatMap(({ json }) => json.map(({ Id }) => Id)).sort();
+    };
+    const message = expect.stringContaining('Protocol not supported');
+    const error = { code: 'CANNOT_ISOLATE', message };
+    expect(JSON.parse((await up([])).stdout)).toMatchObject({ error });
+    expect(await listClusterObjects(workspace.cluster, docker)).toEqual([]);
+
+    expect((await up('all')).code).toBe(0);
+    const objects = await listObjects();
+    expect(JSON.parse((await up([])).stdout)).toMatchObject({ error });
+    const { checks } = JSON.parse((await workspace.spawn('doctor', '--json')).stdout);
+    expect(checks).toContainEqual(
+      expect.objectContaining({ name: 'docker-isolation', state: 'failure', title: message }),
+    );
+    expect(await listObjects()).toEqual(objects);
+    expect(await fetchPage(store.id)).toBe('started\n');
   });
 
   it("doesn't start with a daemon that ignores the gateway", { tags: ['release'] }, async () => {

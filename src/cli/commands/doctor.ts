@@ -4,6 +4,7 @@ import { findDaemonMismatch } from '../../cluster/daemon/mismatch.ts';
 import { runChecks } from '../../cluster/doctor/doctor.ts';
 import { selectRelevantChecks } from '../../cluster/doctor/relevance.ts';
 import { applyStoredOverrides } from '../../cluster/up/stored-overrides.ts';
+import { awaitOnInterrupt } from '../../features/context.ts';
 import { readConfiguration } from '../cluster/configuration.ts';
 import { openCluster, readRecordIfIntact, toClusterContext } from '../cluster/open-cluster.ts';
 import type { Context } from '../commands.ts';
@@ -21,7 +22,7 @@ export async function run(context: Context<'doctor'>, unlisted: readonly string[
   // A cluster that can't be opened may still have a record, as after `down --keep-data`.
   const record = loaded ? await readRecordIfIntact(context, loaded.config.name) : cluster?.record;
   const config = loaded && { ...loaded.config, network: applyStoredOverrides(loaded, record).network };
-  const checks = await runChecks({
+  const checking = runChecks({
     root: toClusterContext(context).records.paths.root,
     trashBytes: () => measureTrash(context),
     findDaemonMismatch: () => findDaemonMismatch(toClusterContext(context), record),
@@ -37,6 +38,9 @@ export async function run(context: Context<'doctor'>, unlisted: readonly string[
       return findDockerNeed(context, loaded, record);
     },
   });
+  // Some checks create containers and networks, which they must remove again.
+  const checks = await awaitOnInterrupt(context, checking);
+  context.signal.throwIfAborted();
   const listedChecks = context.globals.verbose ? checks : selectRelevantChecks(checks, { plan, config });
   const { style } = context.output;
   const mark = { ok: style.green('✔'), note: style.cyan('·'), warning: style.yellow('!'), failure: style.red('✖') };

@@ -25,6 +25,7 @@ import { hasImage, preferredImage } from '../../runtime/docker/images/embedded-i
 import { probeMachine } from '../../runtime/docker/network/probe.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import { type DoctorCheck, type DoctorFinding, runCheck } from './check.ts';
+import { checkIsolation, isIsolationError } from './isolation.ts';
 import { checkNodeImage } from './node-image.ts';
 import { predictRoute } from './route.ts';
 
@@ -33,7 +34,7 @@ export interface DockerDoctorInput {
   /** Whether registries may be contacted. */
   network: boolean;
   config: Pick<ClusterConfig, 'components' | 'images' | 'network' | 'runtime'>;
-  /** Names what in the project needs Docker. It is only called if Docker can't be used. */
+  /** Names what in the project needs Docker. It is only called if Docker can't be used, or can't isolate. */
   findDockerNeed?: (() => Promise<string | undefined>) | undefined;
 }
 
@@ -111,7 +112,10 @@ export async function checkDocker(input: DockerDoctorInput): Promise<DoctorCheck
   const traits: EngineTraits = { arch: engineInfo.arch, cgroups: readCgroupVersion(info) };
   const completed = await Promise.all([
     runCheck('docker-machine', async () => checkDockerHost(info, traits)),
-    runCheck('docker-ports', () => checkPorts(engine, engineInfo, input).catch(reportImpossibleIsolation)),
+    runCheck('docker-ports', async () =>
+      checkPorts(engine, await findNodeImage(engine, engineInfo), input).catch(ignoreIsolationError),
+    ),
+    runCheck('docker-isolation', async () => checkIsolation(engine, await findNodeImage(engine, engineInfo), input)),
     runCheck('docker-image', () => checkNodeImage(engine, engineInfo, statePaths(input.env))),
     runCheck('docker-memory', async () => checkDockerMemory(info)),
     runCheck('docker-disk', () => checkDockerDisk(engine, info)),
@@ -175,15 +179,18 @@ export function checkDockerHost(info: DockerHostInfo, { cgroups }: EngineTraits)
   return { state: info.Driver === 'vfs' || cgroups === 'none' ? 'warning' : 'note', title, hint: hints.join(' ') };
 }
 
-/** The probe needs the image of the nodes, which `doctor` doesn't build. */
+/** Probes need the image of the nodes, which `doctor` doesn't build. */
+async function findNodeImage(engine: DockerEngine, engineInfo: EngineInfo): Promise<string | undefined> {
+  const { reference } = preferredImage(engineInfo);
+  return (await engine.with((docker) => hasImage(docker, reference))) ? reference : undefined;
+}
+
 async function checkPorts(
   engine: DockerEngine,
-  engineInfo: EngineInfo,
+  image: string | undefined,
   { config, env }: DockerDoctorInput,
 ): Promise<DoctorFinding> {
-  const { reference } = preferredImage(engineInfo);
-  const canProbe = await engine.with((docker) => hasImage(docker, reference));
-  const machine = canProbe ? await probeMachine(engine, reference) : await engine.machine();
+  const machine = image ? await probeMachine(engine, image) : await engine.machine();
   const route = predictRoute(machine, config);
   if (route === 'tunnel') {
     const title = "A new cluster in Docker is reached through Docker's API, by a tunnel that carries only TCP";
@@ -192,7 +199,7 @@ async function checkPorts(
     const hint = `${remote.host} may be production's, so a cluster only starts there with --runtime docker on the command line, or if DOCKER_HOST names it and CI is set.`;
     return { state: 'note', title, hint };
   }
-  if (route === 'forwarder' && !canProbe)
+  if (route === 'forwarder' && !image)
     return {
       state: 'ok',
       title: "The first `up` in Docker finds out whether it needs a tunnel to reach the cluster's ports",
@@ -209,9 +216,9 @@ async function checkPorts(
   };
 }
 
-function reportImpossibleIsolation(error: unknown): DoctorFinding {
-  if (!(error instanceof DevclusterError && error.code === 'CANNOT_ISOLATE')) throw error;
-  return { state: 'failure', title: error.message, ...(error.hint && { hint: error.hint }) };
+/** The check of the isolation reports that error. */
+function ignoreIsolationError(error: unknown): undefined {
+  if (!isIsolationError(error)) throw error;
 }
 
 export function checkDockerMemory({ MemTotal: total, NCPU: cpus }: DockerHostInfo): DoctorFinding | undefined {

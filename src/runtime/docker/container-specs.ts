@@ -57,6 +57,9 @@ export interface ContainerContext {
   secrets: readonly TarEntry[];
 }
 
+/** Of the plan, some containers only need the cluster's name. */
+export type NamedContext = Omit<ContainerContext, 'plan'> & { plan: Pick<ClusterPlan, 'name'> };
+
 /** Paths inside of our own containers. */
 export const containerPaths = {
   controlSocket: '/run/devcluster/control.sock',
@@ -149,7 +152,7 @@ function describeGate({ portForwarder }: ClusterPlan, node: NodePlan): HostedGat
 
 /** SELinux keeps a confined container from connecting to the engine's socket. Relabelling would change the machine's files. */
 function allowSocketAccess(
-  { hasSelinux, engineSocket: socket }: ContainerContext,
+  { hasSelinux, engineSocket: socket }: NamedContext,
   options: ContainerCreateOptions,
 ): ContainerCreateOptions {
   const { HostConfig = {} } = options;
@@ -162,7 +165,7 @@ function allowSocketAccess(
 
 /** Adds the name, the labels and the hash. */
 export function finishContainerSpec(
-  context: ContainerContext,
+  context: NamedContext,
   name: string,
   requestedOptions: ContainerCreateOptions,
   files: readonly TarEntry[],
@@ -239,7 +242,7 @@ function describeEngineHost({ allocation: { published, publishedAt } }: NodePlan
 }
 
 /** The folder with the socket for nodes and the port forwarder. */
-export function forwarderMount(plan: ClusterPlan) {
+export function forwarderMount(plan: Pick<ClusterPlan, 'name'>) {
   return {
     Type: 'volume' as const,
     Source: portForwarderName(plan.name),

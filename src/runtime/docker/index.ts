@@ -113,7 +113,8 @@ export function createDockerRuntime(options: RuntimeOptions): Runtime {
     updateRouter: (plan) => updateExistingRouter(runtimeState, plan),
     fetchListInForce: (router) => engine.with((docker) => fetchListInForce(docker, router)),
     inspectRouter: (router) => engine.with((docker) => inspectRouter(docker, router)),
-    assertCanIsolate: (settings) => assertCanIsolate(engine, settings),
+    assertCanIsolate: async (settings, cluster) =>
+      assertCanIsolate(engine, settings, await embeddedImage(runtimeState, cluster)),
     hasIsolatedNetwork: (cluster) => engine.with((docker) => hasIsolatedNetwork(docker, cluster)),
     canForwardPorts: (existing, timeoutSeconds) =>
       canForwardPorts(engine, existing.name, () => embeddedImage(runtimeState, { existing, timeoutSeconds })),

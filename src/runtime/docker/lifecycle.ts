@@ -169,6 +169,13 @@ function disableRestart(docker: Docker, containers: readonly Pick<ClusterContain
   return forEachContainer(docker, containers, (container) => container.update({ RestartPolicy: { Name: 'no' } }));
 }
 
+/** Stops a container that Docker would otherwise restart for ever. Its log stays. */
+export async function stopForGood(docker: Docker, name: string): Promise<void> {
+  // The stop comes first, since Docker refuses to update a container that is just ending.
+  await forEachContainer(docker, [{ id: name }], (container) => container.stop({ t: 0 }));
+  await disableRestart(docker, [{ id: name }]);
+}
+
 /** Stops containers, also paused ones, so that they stay down. */
 export async function stopAll(
   docker: Docker,

@@ -8,7 +8,7 @@ export const netlinkSubroutines = String.raw`
   my ($NETLINK_NETFILTER, $NLM_F_REQUEST, $NLMSG_ERROR, $NESTED) = (12, 1, 2, 0x8000);
   my ($CT_GET, $TUPLE_ORIG, $TUPLE_IP, $TUPLE_PROTO) = (0x101, 1, 1, 2);
   my ($IP_SRC, $IP_DST, $PROTO_NUM, $SRC_PORT, $DST_PORT) = (1, 2, 1, 2, 3);
-  socket my $netfilter, $AF_NETLINK, $SOCK_DGRAM, $NETLINK_NETFILTER;
+  my $netfilterError = socket(my $netfilter, $AF_NETLINK, $SOCK_DGRAM, $NETLINK_NETFILTER) ? 0 : $! + 0;
 
   # Returns the number of the error or 0, and the body of the response.
   sub queryKernel {

@@ -30,8 +30,8 @@ const sendSubroutine = String.raw`${netlinkSubroutines}
   $| = 1;
   sub sendRequest {
     my ($netlink, $hex) = @_;
-    my ($MSG_DONTWAIT, $error) = (0x40, 0);
-    send $netlink, pack('H*', $hex), 0 or $error = $! + 0;
+    my ($MSG_DONTWAIT, $error) = (0x40, $netfilterError);
+    send $netlink, pack('H*', $hex), 0 or $error ||= $! + 0;
     while (defined recv $netlink, my $response, 8192, $MSG_DONTWAIT) {
       my ($type, $number) = unpack 'x4S x10l', $response;
       $error ||= -$number if $type == $NLMSG_ERROR;

@@ -3,6 +3,7 @@
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError, type ErrorCode, messageOf, systemCode } from '#support/errors';
 import { formatEngineOption, formatRuntimeOption } from '#support/wording';
+import { createIsolationError } from '../../../config/isolation.ts';
 import { describeEndpoint, type EngineEndpoint } from './endpoint.ts';
 import { findMountedSocketGroup } from './own-container.ts';
 
@@ -196,6 +197,12 @@ function responseError(error: unknown, status: number): unknown {
       'WRONG_PLATFORM',
       `The image is for another architecture: ${text}`,
       `Use an image for this platform, or ${formatEngineOption('embedded')}.`,
+    );
+  // Of devcluster's own containers, only the router asks for that address.
+  if (/unable to derive the IP value for host-gateway/i.test(text))
+    return createIsolationError(
+      'Docker has no address for `host-gateway`, as when it runs with --bridge=none',
+      "Start the daemon with --host-gateway-ip, and an address of Docker's machine",
     );
   if (/volume is in use/i.test(text))
     return createError(

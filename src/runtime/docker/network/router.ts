@@ -10,17 +10,18 @@ import {
   selectRouterSettings,
 } from '#protocols/devcluster/router';
 import { retry } from '#support/async/retry';
+import { fallBackTo } from '#support/ignored-errors';
 import { labels, networkName, routerName } from '../../../components/docker-names.ts';
 import { createIsolationError } from '../../../config/isolation.ts';
 import type { RouterReport } from '../../types.ts';
 import { listClusterContainers, removeContainer } from '../cluster-containers.ts';
 import {
-  type ContainerContext,
   type ContainerSpec,
   commonHostConfig,
   containerPaths,
   finishContainerSpec,
   forwarderMount,
+  type NamedContext,
   passSettingsByVariable,
 } from '../container-specs.ts';
 import { busyEngineMs } from '../engine/engine.ts';
@@ -29,11 +30,11 @@ import { createLineReader } from '../engine/log-stream.ts';
 import { imagePaths } from '../images/embedded-image.ts';
 import { containerState } from '../inspect.ts';
 import { type InspectedContainer, inspectContainer } from '../inspect-container.ts';
-import { startContainer } from '../lifecycle.ts';
+import { startContainer, stopForGood } from '../lifecycle.ts';
 import { fetchFirstSettings, fetchSettingsInForce, sendSettings } from './router-settings.ts';
 
 /** The capability and the kernel's settings only reach the router's own network namespace. */
-export function routerContainer(context: ContainerContext, router: RouterSpec): ContainerSpec {
+export function routerContainer(context: NamedContext, router: RouterSpec): ContainerSpec {
   const network = networkName(router.cluster);
   const paths = { journalFile: containerPaths.routerJournal, settingsFolder: containerPaths.routerSettings };
   const passSettings = (settings: RouterSettings) => {
@@ -55,6 +56,8 @@ export function routerContainer(context: ContainerContext, router: RouterSpec): 
       NetworkMode: network,
       CapDrop: ['ALL'],
       CapAdd: ['NET_ADMIN'],
+      // SELinux doesn't let a confined container load the kernel's modules for the rules.
+      ...(context.hasSelinux && { SecurityOpt: ['label=disable'] }),
       Mounts: [forwarderMount(context.plan)],
       ExtraHosts: [`${hostGatewayName}:host-gateway`],
       // The router turns forwarding on by itself. With a rate limit, most refused datagrams would get no error.
@@ -80,6 +83,7 @@ export async function startRouter(docker: Docker, spec: ContainerSpec): Promise<
   const hadEnded = existing?.state === 'exited';
   const { problem } = await waitForStatus(docker, spec.name, hadEnded ? Date.parse(existing.finishedAt) / 1000 : 0);
   if (problem === undefined) return;
+  await stopForGood(docker, spec.name).catch(fallBackTo(undefined));
   throw createIsolationError(problem, 'Use Docker Engine 20.10 or later, with a kernel that has nftables');
 }
 

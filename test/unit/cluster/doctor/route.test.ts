@@ -10,6 +10,7 @@ const predictForDesktop = (network: NonNullable<RawConfig['network']>) =>
 it('predicts a tunnel in place of published ports for an isolated cluster', () => {
   expect(predictForDesktop({ allowed: 'all' })).toBe('published');
   expect(predictForDesktop({ allowed: [] })).toBe('tunnel');
+  expect(predictForDesktop({})).toBe('tunnel');
 });
 
 it('predicts that an isolated cluster with published ports is refused', () => {

@@ -13,7 +13,7 @@ import type { DockerEngine } from '../../../../../src/runtime/docker/engine/engi
 import { assertCanIsolate } from '../../../../../src/runtime/docker/network/isolation-check.ts';
 import { ensureNamedNetworks } from '../../../../../src/runtime/docker/network/named-networks.ts';
 import { ensureNetwork, hasIsolatedNetwork } from '../../../../../src/runtime/docker/network/network.ts';
-import { fetchListInForce } from '../../../../../src/runtime/docker/network/router.ts';
+import { fetchListInForce, routerContainer } from '../../../../../src/runtime/docker/network/router.ts';
 import { adaptRoute } from '../../../../../src/runtime/docker/route.ts';
 import {
   createRuntimeState,
@@ -104,11 +104,19 @@ it('finds beforehand what keeps an existing cluster from being isolated', async 
   const docker = createNetworkEngine([own, { Name: 'compose', Driver: 'bridge' }]);
   const engine = { with: (work: (client: Docker) => unknown) => work(docker), machine: async () => ({}) };
   const check = (settings: Parameters<typeof assertCanIsolate>[1]) =>
-    assertCanIsolate(engine as DockerEngine, settings);
+    assertCanIsolate(engine as DockerEngine, settings, undefined);
   await expect(check({ dockerNetworks: ['own', 'missing'], subnet: '10.9.0.0/26' })).resolves.toBeUndefined();
   await expect(check({ dockerNetworks: ['compose'] })).rejects.toMatchObject(cannotIsolate(/'compose' has its own/));
   await expect(check({ subnet: '10.9.0.0/27' })).rejects.toMatchObject(cannotIsolate(/no room/));
   await expect(check({ publish: '0.0.0.0' })).rejects.toMatchObject(cannotIsolate(/network\.publish/));
+});
+
+it("doesn't let SELinux confine the router", () => {
+  const plan = planIsolatedCluster([]);
+  const context = { plan, embeddedImage: 'image', engineSocket: '/docker.sock', folder: '/', secrets: [] };
+  const describeRouter = (hasSelinux: boolean) => routerContainer({ ...context, hasSelinux }, plan.router!).options;
+  expect(describeRouter(true).HostConfig?.SecurityOpt).toEqual(['label=disable']);
+  expect(describeRouter(false).HostConfig?.SecurityOpt).toBeUndefined();
 });
 
 it('reaches an isolated cluster without published ports, or refuses it', () => {
@@ -160,7 +168,8 @@ describe("the router's container", () => {
         events.push(`start ${name}`);
         containers.get(name)!.Status = 'running';
       },
-      update: async () => {},
+      update: async ({ RestartPolicy }: Docker.HostConfig) => RestartPolicy?.Name === 'no' && events.push('restart no'),
+      stop: async () => events.push(`stop ${name}`),
       async unpause() {
         containers.get(name)!.Status = 'running';
       },
@@ -210,7 +219,7 @@ describe("the router's container", () => {
   it.each([0, 2])("keeps nodes from starting if it can't enforce the list (empty logs: %i)", async (emptyReads) => {
     const { state, events } = createContainerEngine({ problem: 'Docker ignores the gateway' }, emptyReads);
     await expect(startUnit(state, plan, unit)).rejects.toMatchObject(cannotIsolate(/Docker ignores the gateway$/));
-    expect(events).toEqual([`start ${router}`]);
+    expect(events).toEqual([`start ${router}`, `stop ${router}`, 'restart no']);
   });
 
   /** Creates an engine with a router that has the list `[db]`. One of 0.13.0 has another hash, and no files. */
