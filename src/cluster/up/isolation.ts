@@ -27,7 +27,7 @@ export async function removeOutdatedNetwork(run: UpRun): Promise<void> {
   ];
   if (isPlannedSo === isDesired && (isNetworkSo ?? isDesired) === isDesired) return;
   if (isDesired) {
-    await runtime.assertCanIsolate?.(record.config.network);
+    await assertCanIsolate(context, record, previous);
     // The list is stored first, so that the cluster can't start without it after an interruption.
     const network = { ...previous.config.network, allowed: record.config.network.allowed };
     await context.records.write({
@@ -47,11 +47,20 @@ export async function removeOutdatedNetwork(run: UpRun): Promise<void> {
  */
 export async function assertDataCanBeIsolated(
   context: ClusterContext,
-  { hasData, config, runtime }: ClusterRecord,
+  record: ClusterRecord,
   kept: ClusterRecord | undefined,
 ): Promise<void> {
-  if (hasData && isIsolated(config) && !kept?.plan?.router)
-    await (await context.runtime(runtime)).assertCanIsolate?.(config.network);
+  if (record.hasData && isIsolated(record.config) && !kept?.plan?.router) await assertCanIsolate(context, record, kept);
+}
+
+async function assertCanIsolate(
+  context: ClusterContext,
+  { name, runtime, config }: ClusterRecord,
+  stored: ClusterRecord | undefined,
+): Promise<void> {
+  const options = { existing: { name, image: stored?.allocation?.image }, timeoutSeconds: config.timeouts.up };
+  await (await context.runtime(runtime)).assertCanIsolate?.(config.network, options);
+  context.signal.throwIfAborted();
 }
 
 /** Says how the list of an isolated cluster changes. */

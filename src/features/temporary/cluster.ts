@@ -12,7 +12,6 @@ import type { ClusterOwner } from '../../cluster/state/owner.ts';
 import { openOwnerSocket } from '../../cluster/state/owner-socket.ts';
 import { endpointsByLeaders } from '../../cluster/status.ts';
 import type { RuntimeNeeds } from '../../cluster/up/choose-runtime.ts';
-import { canRunWithoutDocker } from '../../cluster/up/docker-fallback.ts';
 import { type UpResult, up } from '../../cluster/up.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import { findTemporaryStateHome } from '../../runtime/paths.ts';
@@ -23,7 +22,7 @@ import { warnOfSharedMounts } from '../loading/shared-mounts.ts';
 import { configuredTimeout, storeLoadedSecrets } from '../project/up.ts';
 import { createClusterDestination } from '../targets/destination.ts';
 import { keepUnreadyCluster, shouldKeepFailedCluster } from './keep.ts';
-import { type CommandOutputs, findProjectNeeds } from './project-needs.ts';
+import { type CommandOutputs, chooseTemporaryRuntime, findProjectNeeds } from './project-needs.ts';
 import { acquireReaper, currentOwner } from './reaper.ts';
 
 /** A temporary cluster that is ready. */
@@ -114,9 +113,7 @@ async function prepareRuntimeChoice(
   const needs = isOpen ? await findProjectNeeds(context, requested, apps, commandOutputs) : {};
   // A command can read a cluster whose name the user has chosen, so it must run again once that cluster exists.
   if (!isGeneratedName(config.name)) commandOutputs.clear();
-  // A test without a file starts fastest if it doesn't even look for Docker.
-  const isLocal = requested.prefersProcesses && needs.docker === undefined && canRunWithoutDocker(config);
-  const runtime = raw.runtime ?? existing?.config.runtime ?? (isLocal ? 'process' : 'auto');
+  const runtime = raw.runtime ?? existing?.config.runtime ?? chooseTemporaryRuntime(requested, needs);
   return { loaded: { ...requested, raw: { ...raw, runtime }, config: { ...config, runtime } }, needs };
 }
 

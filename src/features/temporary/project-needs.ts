@@ -2,11 +2,20 @@
 
 import { fallBackTo } from '#support/ignored-errors';
 import type { RuntimeNeeds } from '../../cluster/up/choose-runtime.ts';
+import { canRunWithoutDocker } from '../../cluster/up/docker-fallback.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import type { OperationContext } from '../context.ts';
 
 /** The results of the commands of `apps` that have run before the cluster was started, by command. */
 export type CommandOutputs = Map<string, Buffer>;
+
+/** A test without a file starts fastest if it doesn't even look for Docker. Any other cluster chooses as `up` does. */
+export function chooseTemporaryRuntime(
+  { prefersProcesses, config }: LoadedConfig,
+  needs: RuntimeNeeds,
+): 'process' | 'auto' {
+  return prefersProcesses && needs.docker === undefined && canRunWithoutDocker(config) ? 'process' : 'auto';
+}
 
 /**
  * Errors are left to the deployment.

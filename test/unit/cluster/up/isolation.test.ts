@@ -12,6 +12,7 @@ import { createRecordStore } from '../../../../src/cluster/state/record.ts';
 import { fetchClusterStatus } from '../../../../src/cluster/status.ts';
 import { up } from '../../../../src/cluster/up.ts';
 import { loadConfig } from '../../../../src/config/load.ts';
+import { toRawConfig } from '../../../../src/config/recorded.ts';
 import type { DockerDetection } from '../../../../src/runtime/docker/engine/detect.ts';
 import type { UnitState } from '../../../../src/runtime/types.ts';
 import type { ClusterPlan } from '../../../../src/topology/types.ts';
@@ -81,7 +82,7 @@ afterEach(() => rm(folder, { recursive: true, force: true }));
 async function loadSettings(allowed: string | undefined, more = '') {
   const network = allowed === undefined ? '' : `network:\n  allowed: ${allowed}\n`;
   await writeFile(join(folder, 'devcluster.yml'), `name: test\nnodes: 1\n${network}${more}`);
-  return loadConfig({ cwd: folder, env: {}, flags: {} });
+  return loadConfig({ cwd: folder, env: context.env, flags: {} });
 }
 
 /** @returns the outcome, and the runtime's calls that start, stop or remove anything */
@@ -96,29 +97,39 @@ const replaced = { outcome: 'changed', calls: ['remove test but its data', 'star
 const cannotIsolate = (cause: RegExp) => ({ code: 'CANNOT_ISOLATE', message: expect.stringMatching(cause) });
 
 describe('up', () => {
-  it.each(['[]', '# db.example.org'])('isolates a new cluster with `allowed: %s`', async (allowed) => {
+  it.each([undefined, '[]', '# db.example.org'])('isolates a new cluster with `allowed: %s`', async (allowed) => {
     await bringUp(allowed);
     expect(engine).toEqual(isolatedWith());
   });
 
-  it.each([undefined, 'all'])('leaves a new cluster open with the value %s', async (allowed) => {
-    await bringUp(allowed);
-    expect(await bringUp(allowed)).toEqual({ outcome: 'unchanged', calls: [] });
+  it('leaves a new cluster open with `all`', async () => {
+    await bringUp('all');
+    expect(await bringUp('all')).toEqual({ outcome: 'unchanged', calls: [] });
     expect(notes).toEqual([]);
     expect(engine).toEqual({ isNetworkIsolated: false });
   });
 
   it('isolates an existing cluster, and keeps its data', async () => {
-    await bringUp(undefined);
+    await bringUp('all');
     expect(await bringUp('[db]')).toEqual(replaced);
     expect(engine).toEqual(isolatedWith('db'));
   });
 
-  it("leaves a cluster running that can't be isolated", async () => {
-    await bringUp(undefined);
+  it('isolates a cluster that an earlier release has left open', async () => {
+    await bringUp('all');
+    const record = (await context.records.read('test'))!;
+    const network = { ...record.config.network, allowed: undefined };
+    await context.records.write({ ...record, config: { ...record.config, network } });
+    expect([await bringUp(undefined), engine]).toEqual([replaced, isolatedWith()]);
+  });
+
+  it.each([false, true])("changes nothing of a cluster that can't be isolated (only data: %s)", async (isKept) => {
+    await bringUp('all');
+    if (isKept) await down(context, 'test', { keepData: true, wait: false });
+    const before = await context.records.read('test');
     runtime.assertCanIsolate = () => Promise.reject(new DevclusterError('missing', 'CANNOT_ISOLATE', 'open network'));
-    await expect(bringUp('[]')).rejects.toMatchObject(cannotIsolate(/open network/));
-    expect(await bringUp(undefined)).toEqual({ outcome: 'unchanged', calls: [] });
+    await expect(bringUp(undefined)).rejects.toMatchObject(cannotIsolate(/open network/));
+    expect([await context.records.read('test'), runtime.calls]).toEqual([before, []]);
   });
 
   it('restarts no node for other entries', async () => {
@@ -144,39 +155,57 @@ describe('up', () => {
     },
   );
 
-  it('keeps the list when the key disappears, and says so', async () => {
-    await bringUp('[db]');
-    expect(await bringUp(undefined)).toEqual({ outcome: 'unchanged', calls: [] });
-    expect(notes).toEqual([expect.stringMatching(/^'test' stays isolated/)]);
-    expect(engine).toEqual(isolatedWith('db'));
-  });
-
-  it('opens the cluster for `all`, and it stays open without the key', async () => {
-    await bringUp('[db]');
-    expect(await bringUp('all')).toEqual(replaced);
-    expect(await bringUp(undefined)).toEqual({ outcome: 'unchanged', calls: [] });
-    expect(engine).toEqual({ isNetworkIsolated: false });
-  });
-
-  it.each([
-    [true, isolatedWith('db')],
-    [false, { isNetworkIsolated: false }],
-  ])('has the list after a `down` only with the data (kept: %s)', async (keepData, expected) => {
-    await bringUp('[db]');
-    await down(context, 'test', { keepData, wait: false });
-    await bringUp(undefined);
-    expect(engine).toEqual(expected);
-  });
-
-  it.each([
-    ['[db]', isolatedWith()],
-    [undefined, { isNetworkIsolated: false }],
-  ])('neither opens nor isolates a cluster whose record is lost (list: %s)', async (allowed, expected) => {
+  it.each(['[db]', 'all'])('takes a missing key for an empty list, also after `allowed: %s`', async (allowed) => {
     await bringUp(allowed);
+    await bringUp(undefined);
+    expect(engine).toEqual(isolatedWith());
+  });
+
+  it('opens the cluster for `all`', async () => {
+    await bringUp('[db]');
+    expect([await bringUp('all'), engine]).toEqual([replaced, { isNetworkIsolated: false }]);
+  });
+
+  describe.each([
+    ['without any file', {}],
+    ['with the recorded settings', { isRecorded: true }],
+  ])('%s', (_title, fields) => {
+    async function bringUpWithoutFile(): Promise<void> {
+      await rm(join(folder, 'devcluster.yml'));
+      const recorded = 'isRecorded' in fields ? toRawConfig((await context.records.read('test'))!.config) : {};
+      const loaded = await loadConfig({ cwd: folder, env: {}, flags: { name: 'test', nodes: 1 } }, recorded);
+      await up(context, { loaded: { ...loaded, ...fields }, keepFailed: false, wait: false });
+    }
+
+    it.each([
+      ['[db]', isolatedWith('db')],
+      ['all', { isNetworkIsolated: false }],
+    ])('keeps `allowed: %s`', async (allowed, expected) => {
+      await bringUp(allowed);
+      await bringUpWithoutFile();
+      expect(engine).toEqual(expected);
+    });
+
+    it("doesn't remember that DEVCLUSTER_ALLOWED has overridden the file", async () => {
+      context.env = { DEVCLUSTER_ALLOWED: 'all' };
+      await bringUp('[db]');
+      expect(engine).toEqual({ isNetworkIsolated: false });
+      await bringUpWithoutFile();
+      expect(engine).toEqual(isolatedWith());
+    });
+  });
+
+  it('takes no list from DEVCLUSTER_ALLOWED', async () => {
+    context.env = { DEVCLUSTER_ALLOWED: 'db' };
+    await expect(bringUp(undefined)).rejects.toThrow("must be 'all'");
+  });
+
+  it('gives a cluster whose record is lost an empty list', async () => {
+    await bringUp('[db]');
     await context.records.remove('test');
     runtime.found = [{ name: 'test', parts: '1 volume', hasVolumes: true }];
     await bringUp(undefined);
-    expect(engine).toEqual(expected);
+    expect(engine).toEqual(isolatedWith());
   });
 
   it("keeps the stored list if the router can't take the new one", async () => {
@@ -202,9 +231,26 @@ describe('up', () => {
     expect(await fetchClusterStatus(context, 'test')).toMatchObject({ state: 'running' });
   });
 
-  it("fails if the router can't enforce the list", async () => {
-    runtime.ensureRouter = () => Promise.reject(new DevclusterError('missing', 'CANNOT_ISOLATE', 'no nftables'));
-    await expect(bringUp('[]')).rejects.toMatchObject(cannotIsolate(/no nftables/));
+  describe("if the router can't start", () => {
+    beforeEach(() => {
+      const error = new DevclusterError('missing', 'CANNOT_ISOLATE', 'no nftables');
+      runtime.ensureRouter = async ({ router }) => (router ? Promise.reject(error) : undefined);
+    });
+
+    it.each([
+      ['[]', ''],
+      [undefined, 'runtime: docker'],
+    ])('fails with the list %s and `%s`', async (allowed, more) => {
+      await expect(bringUp(allowed, more)).rejects.toMatchObject(cannotIsolate(/no nftables/));
+      expect(await context.records.names()).toEqual([]);
+    });
+
+    it('gives a new cluster that needs no Docker local processes', async () => {
+      await bringUp(undefined);
+      const { runtime: kind, config } = (await context.records.read('test'))!;
+      expect([kind, config.runtime, config.network.allowed]).toEqual(['process', 'auto', undefined]);
+      expect(notes.at(-1)).toMatch(/^Using local processes \(no nftables/);
+    });
   });
 });
 
@@ -215,7 +261,7 @@ it.each(['[db]', undefined])('starts a cluster whose plan agrees with its list (
 
 describe('a cluster whose record has a list, but whose plan has no router', () => {
   async function interruptIsolation(): Promise<void> {
-    await bringUp(undefined);
+    await bringUp('all');
     const { remove } = runtime;
     runtime.remove = () => Promise.reject(new Error('interrupted'));
     await expect(bringUp('[db]')).rejects.toThrow('interrupted');
@@ -239,7 +285,7 @@ describe('a cluster whose record has a list, but whose plan has no router', () =
       await prepare();
       for (const command of [start, restart])
         await expect(command(context, 'test', { wait: false })).rejects.toMatchObject(cannotIsolate(/has no router/));
-      await bringUp(undefined);
+      await bringUp('[db]');
       expect(engine).toEqual(isolatedWith('db'));
     },
   );
@@ -275,8 +321,7 @@ describe("what can't enforce the list", () => {
     expect(runtime.calls).toEqual([]);
   });
 
-  it.each(['[]', undefined])('refuses a Compose file for an isolated cluster (key: %s)', async (allowed) => {
-    if (allowed === undefined) await bringUp('[]');
+  it.each(['[]', undefined])('refuses a Compose file without `all` (key: %s)', async (allowed) => {
     const { config } = await loadSettings(allowed);
     await expect(buildComposeProject(context, config, {})).rejects.toMatchObject(cannotIsolate(/Compose/));
   });

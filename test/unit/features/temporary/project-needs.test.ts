@@ -1,50 +1,51 @@
 import { describe, expect, it } from 'vitest';
 import { noProgress } from '#support/logging/progress';
-import { applyDefaults } from '../../../../src/config/defaults.ts';
 import { loadConfig } from '../../../../src/config/load.ts';
 import type { RawConfig } from '../../../../src/config/types.ts';
-import { chooseTemporaryRuntime, findProjectDockerNeed } from '../../../../src/features/temporary/choose-runtime.ts';
+import { chooseTemporaryRuntime, findProjectNeeds } from '../../../../src/features/temporary/project-needs.ts';
 import { buildTestConfig } from '../../../../src/fixture/configuration.ts';
 import { app, createRepository, type Files } from '../../cli/init-repository.ts';
 
 describe('the runtime of a temporary cluster', () => {
-  const image = 'the image of /web';
-
   it.each<[RawConfig, string | undefined, string]>([
     [{}, undefined, 'process'],
-    [{ engine: 'auto' }, undefined, 'process'],
     [{ components: { zookeeper: { engine: 'mesos' } } }, undefined, 'process'],
-    [{}, image, 'auto'],
+    [{ network: { allowed: 'all' } }, undefined, 'process'],
+    [{}, 'the image of /web', 'auto'],
     [{ engine: 'mesos' }, undefined, 'auto'],
-    [{ runtime: 'process' }, image, 'process'],
-    [{ runtime: 'docker' }, undefined, 'docker'],
-    [{ runtime: 'auto' }, undefined, 'auto'],
-  ])('with %j and the need %s is %s', (raw, need, runtime) => {
-    expect(chooseTemporaryRuntime({ raw, config: applyDefaults(raw, 'test') }, need)).toBe(runtime);
+    [{ network: { allowed: [] } }, undefined, 'auto'],
+    [{ components: { zookeeper: { engine: 'mesos', image: 'zookeeper:3.9' } } }, undefined, 'auto'],
+  ])('without a file, with %j and the need %s, is %s', (raw, docker, runtime) => {
+    expect(chooseTemporaryRuntime(buildTestConfig(raw, 'test', {}), { docker })).toBe(runtime);
   });
 
-  it("is auto if the library's options give a component an image", () => {
-    const loaded = buildTestConfig({ components: { zookeeper: { engine: 'mesos', image: 'zookeeper:3.9' } } }, 'test');
-    expect(chooseTemporaryRuntime(loaded, undefined)).toBe('auto');
-  });
-
-  it("is auto if the library's option is given as undefined", () => {
-    expect(chooseTemporaryRuntime(buildTestConfig({ runtime: undefined }, 'test'), undefined)).toBe('auto');
+  it('is left to `auto` for a project, even one that needs no Docker', async () => {
+    const loaded = await loadConfig({ cwd: await createRepository({ 'devcluster.yml': { nodes: 1 } }), env: {} });
+    expect(chooseTemporaryRuntime(loaded, {})).toBe('auto');
   });
 });
 
-describe("a project's need for Docker", () => {
+it.each([
+  [{}, 'all'],
+  [{ network: { allowed: ['db'] } }, ['db']],
+])('with DEVCLUSTER_ALLOWED, a test with the options %j allows %j', (options, allowed) => {
+  expect(buildTestConfig(options, 'test', { DEVCLUSTER_ALLOWED: 'all' }).config.network.allowed).toEqual(allowed);
+});
+
+describe("a project's needs", () => {
   const web = app('web');
   const plain = { id: 'web', cmd: 'serve' };
   const readme = (program: string) => `---\nsummary: A database\nprograms: [${program}]\n---\n`;
   const entry = { 'db/docker.json': web, 'db/process.json': plain };
 
-  async function findNeed(settings: object, files: Files, objects: object[] = []) {
+  const findNeed = async (...args: Parameters<typeof findNeeds>) => (await findNeeds(...args)).docker;
+
+  async function findNeeds(settings: object, files: Files, objects: object[] = []) {
     const cwd = await createRepository({ 'devcluster.yml': settings, ...files });
     const env = { PATH: process.env.PATH };
     const loaded = await loadConfig({ cwd, env });
     const context = { cwd, env, progress: noProgress, signal: new AbortController().signal };
-    return findProjectDockerNeed(context, loaded, [...loaded.config.apps, ...objects], new Map());
+    return findProjectNeeds(context, loaded, [...loaded.config.apps, ...objects], new Map());
   }
 
   it.each<[string, object, Files, object[]?]>([
@@ -55,6 +56,14 @@ describe("a project's need for Docker", () => {
     ['a build', { apps: ['web.json'], build: [{ app: '/web', context: '.' }] }, { 'web.json': web }],
   ])('is an image in %s', async (_, settings, files, objects) => {
     expect(await findNeed(settings, files, objects)).toBe('the image of /web');
+  });
+
+  it.each<[string, object, string | undefined]>([
+    ['an app without an image that uses it', { id: 'web', cmd: 'cd {{ folder }} && serve' }, '{{folder}} in /web'],
+    ['an app with an image', { ...web, env: { FOLDER: '{{folder}}' } }, undefined],
+    ['an absolute path', { id: 'web', cmd: 'cd /home/me && serve' }, undefined],
+  ])('take {{folder}} as a need for local processes: %s', async (_, definition, need) => {
+    expect((await findNeeds({ apps: ['web.json'] }, { 'web.json': definition })).process).toBe(need);
   });
 
   it.each<[string, Files]>([
