@@ -63,8 +63,8 @@ function listMissing(entries: readonly string[], others: readonly string[]): str
  * @param cause a clause @param remedy the beginning of a sentence
  */
 export function createIsolationError(cause: string, remedy: string): DevclusterError {
-  return new DevclusterError('missing', 'CANNOT_ISOLATE', `network.allowed can't be enforced: ${cause}`, {
-    hint: `${remedy}. With \`network.allowed: all\`, apps reach everything that this machine reaches, including production.`,
+  return new DevclusterError('missing', 'CANNOT_ISOLATE', `The cluster can't be isolated: ${cause}`, {
+    hint: `${remedy}. Or set \`network.allowed: all\` in devcluster.yml, and apps reach everything that this machine reaches, including production.`,
   });
 }
 

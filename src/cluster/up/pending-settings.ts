@@ -45,6 +45,7 @@ function needsUp(path: string, desired: ClusterConfig, record: ClusterRecord): b
     case 'engine':
       return desired[path] !== 'auto' && desired[path] !== record[path];
     case 'network.allowed':
+      if (record.isOpenedByVariable) return false;
       return describeIsolationDifference(desired.network.allowed, readAllowedHosts(record.config)) !== undefined;
     case 'strict':
       // `deploy` turns strict mode on by itself, but can't turn it off.
