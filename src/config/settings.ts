@@ -85,12 +85,12 @@ export const settings = {
     choices: ['auto', 'docker', 'process'],
     default: 'auto',
     description:
-      'Whether nodes are Docker containers or local processes. Default: Docker if it is running; from a container, only if the project needs it',
+      'Whether nodes are Docker containers or local processes. Default: Docker if it is running; from a container, or if an app without an image uses {{folder}}, only if the project needs it',
     variable: 'DEVCLUSTER_RUNTIME',
     flag: {
       flags: '--runtime <runtime>',
       summary:
-        'where services run; default: auto, which is docker if Docker is running; from a container, only if the project needs it',
+        'where services run; default: auto, which is docker if Docker is running, except in a container or for an app that runs from {{folder}}',
       commands: ['up', 'run', 'init'],
     },
     isKept: true,

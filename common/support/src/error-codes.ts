@@ -90,7 +90,7 @@ export const errorCodes = {
     SUBNET_TOO_SMALL: 'The configured subnet has too few addresses for the nodes.',
     NO_SUBNET_LEFT: 'Docker has no free subnet for another cluster.',
     NETWORK_NOT_CREATED: "Docker can't create a network that `network.dockerNetworks` names.",
-    CANNOT_ISOLATE: "`network.allowed` can't be enforced here, so nothing is started. The message names the cause.",
+    CANNOT_ISOLATE: "The cluster can't be isolated here, so nothing is started. The message names the cause.",
     DNS_NO_ANSWER: "Mesos-DNS didn't respond to a query in time.",
     NO_RESOLVER: 'This machine has no resolver that can send one domain to another DNS server.',
     RESOLVER_NOT_TOLD: "The machine's resolver couldn't be configured, usually because that needs root.",
