@@ -34,7 +34,9 @@ afterAll(() => workspace.close());
 async function writeProject(name: string, apps: object[], settings: object = {}): Promise<string> {
   const file = join(workspace.folder, `${name}.yml`);
   await writeFile(join(workspace.folder, `${name}.json`), JSON.stringify(apps));
-  await writeFile(file, JSON.stringify({ name: 'shop', nodes: 1, apps: [`${name}.json`], ...settings }));
+  // The apps use this machine's Node.js and folders.
+  const config = { name: 'shop', runtime: 'process', nodes: 1, apps: [`${name}.json`], ...settings };
+  await writeFile(file, JSON.stringify(config));
   return file;
 }
 

@@ -537,7 +537,8 @@ describe.skipIf(without('@playwright/test'))('in Playwright Test, the library', 
 it('`run` prints and saves what apps and pods wrote, also after reset() and stop(), and without passwords', async () => {
   const shell = `echo refused $DB_PASSWORD >&2; touch ${join(folder, 'run', 'ready')}; sleep 1000`;
   const containers = [{ name: 'main', resources: { cpus: 0.1, mem: 16 }, exec: { command: { shell } } }];
-  const output = await runIn('run', [devcluster, 'run', '--nodes', '1', '--', 'sh', 'tests.sh'], {
+  // The pod writes to this machine's folder.
+  const output = await runIn('run', [devcluster, 'run', '--runtime=process', '--nodes=1', '--', 'sh', 'tests.sh'], {
     'pod.json': JSON.stringify({ id: '/pair', environment: { DB_PASSWORD: 'tell-nobody-7' }, containers }),
     'web.js': `${required} (async () => { ${join1} try { ${failsBy500} } finally { ${leave} } })();`,
     'tests.sh': `curl -fsS -o /dev/null -H 'Content-Type: application/json' -d @pod.json "$MARATHON_URL/v2/pods" || exit

@@ -18,7 +18,7 @@ async function runProject(workspace: Workspace, app: object) {
 it('runs a project without images as processes, and the command of its apps once', async ({ workspace }) => {
   const { code, stderr } = await runProject(workspace, { healthChecks: createHealthChecks() });
   expect(code, stderr).toBe(0);
-  expect(stderr).not.toContain('Docker');
+  expect(stderr).toMatch(/^Using local processes \(.*Docker.*^Not isolated: local processes/ms);
   expect(await readFile(join(workspace.folder, 'runs'), 'utf8')).toBe('ran\n');
 });
 

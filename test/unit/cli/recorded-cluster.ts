@@ -47,7 +47,8 @@ export async function recordCluster({ cwd, env }: Project, url: string, edit?: (
 }
 
 export function useDockerRuntime(record: PlannedRecord): void {
-  Object.assign(record, { runtime: 'docker', plan: { ...record.plan, runtime: 'docker' } });
+  const config = { ...record.config, network: { ...record.config.network, allowed: 'all' } };
+  Object.assign(record, { runtime: 'docker', config, plan: { ...record.plan, runtime: 'docker' } });
 }
 
 /** Starts a command whose output can be read while it runs. It is interrupted when the test ends. */

@@ -196,8 +196,8 @@ describe('up', () => {
     });
 
     it("doesn't fall back if the project needs Docker, and says what needs it", async () => {
-      const findDockerNeed = async () => 'the image of /web';
-      await expect(bringUp({}, { findDockerNeed })).rejects.toMatchObject({ code: 'NO_SUBNET_LEFT' });
+      const findNeeds = async () => ({ docker: 'the image of /web' });
+      await expect(bringUp({}, { findNeeds })).rejects.toMatchObject({ code: 'NO_SUBNET_LEFT' });
       expect(notes).toEqual([expect.stringMatching(/^Using Docker \S+ \(for the image of \/web\)/)]);
     });
   });

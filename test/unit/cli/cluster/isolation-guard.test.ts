@@ -3,12 +3,13 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { RouterSpec } from '#protocols/devcluster/router';
+import { assertRecordedFileIsInForce } from '../../../../src/cli/cluster/isolation-guard.ts';
 import { commands } from '../../../../src/cli/commands.ts';
-import { createRecordStore } from '../../../../src/cluster/state/record.ts';
+import { createRecordStore, type PlannedRecord } from '../../../../src/cluster/state/record.ts';
 import { describeIsolationDifference } from '../../../../src/config/isolation.ts';
 import { joinCluster, type TestRun } from '../../../../src/fixture/runners/test-run.ts';
 import { startStubServer } from '../../../support/stub-server.ts';
-import { createProject, type Project, startCommand } from '../recorded-cluster.ts';
+import { createProject, type Project, startCommand, useDockerRuntime } from '../recorded-cluster.ts';
 import { respondWith, runCommand, runningApp, stubCluster } from '../stubbed-cluster.ts';
 
 /** The commands and actions that start tasks, with the rest of a command line. */
@@ -144,6 +145,58 @@ it('refuses nothing once the file is gone', async () => {
   const project = await createOutdatedProject();
   rmSync(join(project.cwd, 'devcluster.yml'));
   expect((await run(project, 'restart-app /gone -c test --json')).stdout).toContain('NOT_FOUND');
+});
+
+describe('in Docker', () => {
+  /** Creates a project whose file lacks the key. The record of an open cluster of 0.13.0 lacks it too. */
+  async function createDockerProject(allowed: string[] | 'all' | undefined): Promise<Project> {
+    const project = await createOutdatedProject();
+    const records = createRecordStore(project.env);
+    const record = (await records.read('test')) as PlannedRecord;
+    useDockerRuntime(record);
+    await records.write({ ...record, config: { ...record.config, network: { ...record.config.network, allowed } } });
+    if (Array.isArray(allowed)) await isolateCluster(project, allowed);
+    writeConfiguration(project, '');
+    return project;
+  }
+
+  /** A command that passes the guard fails because the app doesn't exist. */
+  const restartMissingApp = async (project: Project) =>
+    JSON.parse((await run(project, 'restart-app /gone -c test --json')).stdout).error;
+  const passed = { code: expect.stringContaining('NOT_FOUND') };
+  const refused = { code: 'ISOLATION_DIFFERS', hint: expect.stringMatching(/`devcluster up`.*allowed: all/) };
+
+  it('refuses an open cluster of 0.13.0 if the file lacks the key', async () => {
+    expect(await restartMissingApp(await createDockerProject(undefined))).toMatchObject(refused);
+  });
+
+  it('refuses an open cluster of 0.13.0 without any file', async () => {
+    const project = await createDockerProject(undefined);
+    rmSync(join(project.cwd, 'devcluster.yml'));
+    expect(await restartMissingApp(project)).toMatchObject(refused);
+  });
+
+  it('accepts an open cluster of 0.13.0 if the file has `allowed: all`', async () => {
+    const project = await createDockerProject(undefined);
+    writeConfiguration(project, 'network: {allowed: all}');
+    expect(await restartMissingApp(project)).toMatchObject(passed);
+  });
+
+  it('accepts an open cluster of 0.13.0 with DEVCLUSTER_ALLOWED=all', async () => {
+    const project = await createDockerProject(undefined);
+    const env = { ...project.env, DEVCLUSTER_ALLOWED: 'all' };
+    expect(await restartMissingApp({ ...project, env })).toMatchObject(passed);
+  });
+
+  it.each<[string[] | 'all']>([[[]], [['api.example.org']], ['all']])(
+    'accepts a cluster that has %j if the file lacks the key',
+    async (allowed) => {
+      // A whole command would also ask the cluster's router, which needs Docker.
+      const { env } = await createDockerProject(allowed);
+      const record = (await createRecordStore(env).read('test'))!;
+      await expect(assertRecordedFileIsInForce(record, env)).resolves.toBeUndefined();
+    },
+  );
 });
 
 it('holds back the saves of --watch from a change of the list until `up` has applied it', async () => {

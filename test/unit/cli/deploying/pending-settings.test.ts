@@ -5,6 +5,7 @@ import { type ClusterRecord, newRecord } from '../../../../src/cluster/state/rec
 import { listPendingSettings } from '../../../../src/cluster/up/pending-settings.ts';
 import { omitProxyPasswords } from '../../../../src/cluster/up/proxy-passwords.ts';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
+import { withDefaultIsolation } from '../../../../src/config/isolation.ts';
 import type { RawConfig } from '../../../../src/config/types.ts';
 import { startStubServer } from '../../../support/stub-server.ts';
 import { createProject, type Project, startCommand } from '../recorded-cluster.ts';
@@ -12,7 +13,7 @@ import { respondWith, runCommand, stubCluster } from '../stubbed-cluster.ts';
 
 /** @param applied the settings of the last `up`, including its options */
 function compare(applied: RawConfig, file: RawConfig, fields: Partial<ClusterRecord> = {}): string[] {
-  const config = omitProxyPasswords(applyDefaults(applied, 'test'), 'embedded');
+  const config = omitProxyPasswords(withDefaultIsolation(applyDefaults(applied, 'test')), 'embedded');
   const record = { ...newRecord({ name: 'test', runtime: 'docker', engine: 'embedded', config }), overrides: {} };
   const loaded = { config: applyDefaults(file, 'test'), raw: file, file: 'devcluster.yml', overrides: {} };
   return listPendingSettings(loaded, JSON.parse(JSON.stringify({ ...record, ...fields })));
@@ -27,6 +28,7 @@ describe('listPendingSettings', () => {
     ['network.blocked', {}, { network: blocked }],
     ['network.aliases', {}, { network: { aliases: { db: '/db' } } }],
     ['network.allowed', { network: { allowed: [] } }, { network: { allowed: ['example.com'] } }],
+    ['network.allowed', { network: { allowed: 'all' } }, {}],
     ['catalog', {}, { catalog: ['postgres'] }],
     ['nodes', { nodes: 1 }, { nodes: 2 }],
     ['components', {}, { components: { 'mesos-dns': false } }],

@@ -139,13 +139,14 @@ describe('the summary of `up`', () => {
       .split('\n');
   }
   const engine = "These are devcluster's embedded servers as local processes";
+  const servers = ['SERVERS', '', 'Not isolated: local processes reach everything that this machine reaches.'];
   const changed = { deployed: [success(['/web', '/db', '/old'], ['/old'])] };
   const urls = { '/web': 'http://web/' };
 
   it('begins with the outcome in a pipe', async () => {
     expect(await summarize(changed, { urls })).toEqual([
       "Cluster 'test' is ready; only apps were changed (1.00 s)",
-      ...[engine, '', 'SERVERS', '', '  Apps: /web, /db', '', '  /web  http://web/', '', '  Removed: /old'],
+      ...[engine, '', ...servers, '', '  Apps: /web, /db', '', '  /web  http://web/', '', '  Removed: /old'],
     ]);
   });
 
@@ -171,14 +172,14 @@ describe('the summary of `up`', () => {
 
   it('begins with the apps in a terminal', async () => {
     expect(await summarize(changed, { urls, isTerminal: true })).toEqual([
-      ...['Apps:', '  /web  http://web/', '  /db', 'Servers:', 'SERVERS', '', '  Removed: /old', '', engine],
+      ...['Apps:', '  /web  http://web/', '  /db', 'Servers:', ...servers, '', '  Removed: /old', '', engine],
       "Cluster 'test' is ready; only apps were changed (1.00 s)",
     ]);
   });
 
   it.each([
-    ['unchanged', ["Cluster 'test' is ready; nothing had to be changed (1.00 s)", engine, '', 'SERVERS']],
-    ['created', ["Cluster 'test' is ready in 1.00 s", '', 'SERVERS']],
+    ['unchanged', ["Cluster 'test' is ready; nothing had to be changed (1.00 s)", engine, '', ...servers]],
+    ['created', ["Cluster 'test' is ready in 1.00 s", '', ...servers]],
   ] as const)('has no lists for a cluster without apps that is %s', async (outcome, lines) => {
     expect(await summarize({ outcome })).toEqual(lines);
   });

@@ -14,5 +14,5 @@ it('predicts a tunnel in place of published ports for an isolated cluster', () =
 });
 
 it('predicts that an isolated cluster with published ports is refused', () => {
-  expect(() => predictForDesktop({ allowed: [], publish: '0.0.0.0' })).toThrow("network.allowed can't be enforced");
+  expect(() => predictForDesktop({ allowed: [], publish: '0.0.0.0' })).toThrow("The cluster can't be isolated");
 });

@@ -39,8 +39,29 @@ describe('where Docker is only reached through a tunnel, the runtime', () => {
     ['docker', { runtime: 'docker' }, undefined],
     ['docker', { engine: 'mesos' }, undefined],
     ['docker', { network: { publish: '0.0.0.0' } }, undefined],
-  ])('is %s for %j and the need %s', (runtime, raw, dockerNeed) => {
-    expect(chooseRuntimeAndEngine({ ...configOf(raw), dockerNeed }, behindTunnel).runtime).toBe(runtime);
+  ])('is %s for %j and the need %s', (runtime, raw, need) => {
+    expect(chooseRuntimeAndEngine({ ...configOf(raw), needs: { docker: need } }, behindTunnel).runtime).toBe(runtime);
+  });
+});
+
+describe("for an app that runs from the user's folder, the runtime", () => {
+  const choose = (raw: RawConfig, need?: string) =>
+    chooseRuntimeAndEngine({ ...configOf(raw), needs: { process: '{{folder}} in /web', docker: need } }, docker());
+
+  it.each<[string, RawConfig, string | undefined]>([
+    ['process', {}, undefined],
+    ['process', { network: { allowed: 'all' } }, undefined],
+    ['docker', {}, 'the image of /db'],
+    ['docker', { runtime: 'docker' }, undefined],
+    ['docker', { engine: 'mesos' }, undefined],
+    ['docker', { network: { allowed: [] } }, undefined],
+    ['docker', { network: { allowed: ['api.example.org'] } }, undefined],
+  ])('is %s for %j and the need %s', (runtime, raw, need) => {
+    expect(choose(raw, need).runtime).toBe(runtime);
+  });
+
+  it('is explained with the app', () => {
+    expect(choose({}).explanation).toContain('Using local processes (for {{folder}} in /web)');
   });
 });
 

@@ -60,6 +60,7 @@ describe('a new cluster', () => {
     const context = {
       records: { read: async () => stored, write: async () => {}, paths: statePaths({ XDG_STATE_HOME: '/nowhere' }) },
       progress: { ...noProgress, note: (text: string) => notes.push(text) },
+      signal: new AbortController().signal,
       detectDocker: async () => undefined,
       ...parts,
     } as unknown as ClusterContext;

@@ -41,7 +41,9 @@ afterEach(() => rm(folder, { recursive: true, force: true }));
 
 /** Runs `up`, and returns the values of the option in Marathon's arguments. */
 async function upAndListPrincipals(marathon: object = {}): Promise<string[]> {
-  const settings = { nodes: 1, runtime: 'docker', engine: 'mesos', components: { marathon } };
+  // The fake runtime plans no router.
+  const network = { allowed: 'all' };
+  const settings = { nodes: 1, runtime: 'docker', engine: 'mesos', network, components: { marathon } };
   await writeFile(join(folder, 'devcluster.yml'), JSON.stringify(settings));
   const loaded = await loadConfig({ cwd: folder, env: {}, flags: { name: 'test' } });
   const { record } = await up(context, { loaded, keepFailed: false, wait: false });

@@ -28,9 +28,11 @@ it.each([
 it.each([
   [undefined, true],
   ['the image of /web', false],
-])('offers local processes after a refusal unless the project needs Docker for %s', async (dockerNeed, isOffered) => {
+])('offers local processes after a refusal unless the project needs Docker for %s', async (docker, isOffered) => {
   const { config } = await loadConfig({ cwd: '/', env: {}, flags: { name: 'test' } });
   const refusal = new DevclusterError('unexpected', 'DOCKER_REFUSED', 'Docker refuses');
-  withFallbackHint(refusal, { record: { config, runtime: 'docker' }, dockerNeed } as UpRun);
+  const record = { config, runtime: 'docker' };
+  const run = { record, existing: 'nothing', needs: { docker }, options: { loaded: { config } } };
+  withFallbackHint(refusal, run as UpRun);
   expect(/runtime\W+process/.test(refusal.hint ?? '')).toBe(isOffered);
 });
