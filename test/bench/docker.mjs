@@ -168,8 +168,7 @@ async function compose() {
   });
   if (!program) return;
   const file = join(state, 'docker-compose.yml');
-  const generated = await devcluster(of('docker'), 'generate', 'compose', '-o', file, '--yes').catch(() => undefined);
-  if (!generated) return;
+  await devcluster({ ...of('docker'), DEVCLUSTER_ALLOWED: 'all' }, 'generate', 'compose', '-o', file, '--yes');
   note('docker-compose up -d', (await run(program, ['-f', file, '-p', name, 'up', '-d'])).seconds);
   note('docker-compose down', (await run(program, ['-f', file, '-p', name, 'down', '-v'])).seconds);
 }

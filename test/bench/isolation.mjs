@@ -1,4 +1,4 @@
-// npm run bench isolation [-- RUNS]: `up`, and a connection from a node, with and without `network.allowed`, in turns.
+// npm run bench isolation [-- RUNS]: `up`, and a connection from a node, in an open and an isolated cluster, in turns.
 // It needs Docker on this machine. The connection goes to Docker's `host-gateway`, which is behind the router too.
 import { once } from 'node:events';
 import { createServer } from 'node:net';
@@ -7,7 +7,7 @@ import { report, withCluster } from './one-cluster.mjs';
 
 const runs = Number(process.argv[2] ?? 9);
 const megabytes = 1000;
-const settings = { open: '{}', isolated: 'network: { allowed: [] }' };
+const settings = { open: 'network: { allowed: all }', isolated: '{}' };
 
 /** Prints how many seconds it takes until the server has read everything. */
 const sendScript = `

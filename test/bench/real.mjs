@@ -26,7 +26,9 @@ const standIns = {
     'mesos-dns': { image: image('avhost/mesos-dns:latest') },
   },
 };
-const config = { engine: 'mesos', samples: false, ...(set ? { images: { set } } : standIns) };
+// The bare containers have no router, so the cluster is open too.
+const network = { allowed: 'all' };
+const config = { engine: 'mesos', samples: false, network, ...(set ? { images: { set } } : standIns) };
 const file = join(state, 'devcluster.yml');
 writeFileSync(file, JSON.stringify(config));
 const command = (...args) =>

@@ -54,7 +54,7 @@ describe.skipIf(none)('generate compose', () => {
   });
 
   it('writes a file with which docker-compose runs the same cluster without devcluster, for its owner alone', async () => {
-    await writeFile(join(workspace.folder, 'devcluster.yml'), 'nodes: [{ ports: 4 }]\n');
+    await writeFile(join(workspace.folder, 'devcluster.yml'), 'nodes: [{ ports: 4 }]\nnetwork: { allowed: all }\n');
     const { code, stderr } = await workspace.run('generate', 'compose', '-o', 'docker-compose.yml');
     expect(code, stderr).toBe(0);
     const file = parse(await readFile(join(workspace.folder, 'docker-compose.yml'), 'utf8')) as ComposeFile;
@@ -76,7 +76,7 @@ describe.skipIf(none)('generate compose', () => {
   it.skipIf(notRoot)('gives upstream programs a gate, which refuses another user', async () => {
     await buildTestImages(new Docker(), [testImages.mesos]);
     const images = toImageSettings({ 'mesos-master': testImages.mesos, 'mesos-agent': testImages.mesos }, {});
-    await writeFile(join(workspace.folder, 'devcluster.yml'), JSON.stringify({ ...images, nodes: [{ ports: 4 }] }));
+    await writeFile(join(workspace.folder, 'devcluster.yml'), JSON.stringify({ ...images, nodes: [{ ports: 4 }], network: { allowed: 'all' } }));
     await workspace.run('generate', 'compose', '-o', 'docker-compose.yml', '--json').json();
     const file = parse(await readFile(join(workspace.folder, 'docker-compose.yml'), 'utf8')) as ComposeFile;
     await compose('up', '-d');
@@ -88,7 +88,7 @@ describe.skipIf(none)('generate compose', () => {
   it('connects several programs of a node to the network of its holder', async () => {
     await writeFile(
       join(workspace.folder, 'devcluster.yml'),
-      "version: 1\ncomponents: { zookeeper: { engine: mesos, image: 'zookeeper:3.9' } }\n",
+      "version: 1\nnetwork: { allowed: all }\ncomponents: { zookeeper: { engine: mesos, image: 'zookeeper:3.9' } }\n",
     );
     const { services } = await workspace.run('generate', 'compose', '--json').json<ComposeFile>();
     expect(Object.keys(services).filter((name) => /^node-\d$/.test(name))).toEqual(['node-1', 'node-2', 'node-3']);
@@ -99,7 +99,7 @@ describe.skipIf(none)('generate compose', () => {
 });
 
 it.skipIf(none)("gives a new file's upstream Marathon a principal, but not that of an older file", async () => {
-  const workspace = await createDockerWorkspace({ DEVCLUSTER_ENGINE: 'mesos' });
+  const workspace = await createDockerWorkspace({ DEVCLUSTER_ENGINE: 'mesos', DEVCLUSTER_ALLOWED: 'all' });
   onTestFinished(() => workspace.close());
   const file = join(workspace.folder, 'compose.yml');
   const generate = async () => {

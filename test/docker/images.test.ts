@@ -250,7 +250,7 @@ describe.skipIf(none)('images of real programs', () => {
         for (const tag of tags) digests.push(await registry.put(`${mirror}/avhost/mesos-mini`, tag, mirror + tag));
         const images = { set: 'clusterd', registry: `${registry.host}/${mirror}` };
         const components = { 'mesos-master': { engine: 'mesos' }, 'mesos-agent': { engine: 'mesos' } };
-        const config = { runtime: 'docker', engine: 'embedded', images, components };
+        const config = { runtime: 'docker', engine: 'embedded', images, components, network: { allowed: 'all' } };
         await writeFile(join(workspace.folder, 'devcluster.yml'), JSON.stringify(config));
         return { name, digests };
       };

@@ -85,14 +85,14 @@ async function openProject(engine: OwnEngine, socketPath = engine.socketPath) {
 }
 
 describe.skipIf(none)('an isolated cluster', () => {
-  it('keeps its data and its list, and reaches nothing else', async () => {
+  it('keeps the data of an open one, and reaches nothing but its list', async () => {
     const { workspace, docker, containerPath, up, connect, fetchPage, readStatus } = await openProject(
       await startEngineBesideProduction(),
     );
-    expect((await up(undefined)).code).toBe(0);
+    expect((await up('all')).code).toBe(0);
     expect(await connect(production)).toEqual({ [production]: reached });
 
-    expect((await up([])).code).toBe(0);
+    expect((await up(undefined)).code).toBe(0);
     expect(await connect(production, api)).toEqual({ [production]: refused, [api]: refused });
     await expect.poll(() => fetchPage(store.id)).toBe('started\nstarted\n');
 
@@ -127,7 +127,7 @@ describe.skipIf(none)('an isolated cluster', () => {
 
     await docker.call('POST', `${containerPath('router')}/kill`);
     expect(await readStatus()).toMatchObject({ state: 'degraded', router: { state: 'failed' } });
-    expect((await up(undefined)).stderr).toContain('stays isolated');
+    expect((await up(['api.example.org:443'])).code).toBe(0);
     const cachedAddress = 'tcp:192.0.2.11:443';
     expect(await connect(cachedAddress), 'the new router has no look-up yet').toEqual({ [cachedAddress]: reached });
     expect(await connect(...Object.keys(onlyApi))).toEqual(onlyApi);
@@ -167,7 +167,7 @@ describe.skipIf(none)('an isolated cluster', () => {
     });
     onTestFinished(() => desktop.close());
     const { up, connect, fetchPage, readStatus } = await openProject(engine, desktop.socketPath);
-    expect((await up(undefined)).code).toBe(0);
+    expect((await up('all')).code).toBe(0);
     expect((await up(['api.example.org:443'])).code).toBe(0);
     expect(await readStatus()).toMatchObject({ state: 'running', portForwarder: { tunnel: 'running' } });
     await expect.poll(() => fetchPage(store.id)).toBe('started\nstarted\n');
@@ -188,12 +188,12 @@ describe.skipIf(none)('an isolated cluster', () => {
     };
     const message = expect.stringContaining('Protocol not supported');
     const error = { code: 'CANNOT_ISOLATE', message };
-    expect(JSON.parse((await up([])).stdout)).toMatchObject({ error });
+    expect(JSON.parse((await up(undefined)).stdout)).toMatchObject({ error });
     expect(await listClusterObjects(workspace.cluster, docker)).toEqual([]);
 
     expect((await up('all')).code).toBe(0);
     const objects = await listObjects();
-    expect(JSON.parse((await up([])).stdout)).toMatchObject({ error });
+    expect(JSON.parse((await up(undefined)).stdout)).toMatchObject({ error });
     const { checks } = JSON.parse((await workspace.spawn('doctor', '--json')).stdout);
     expect(checks).toContainEqual(
       expect.objectContaining({ name: 'docker-isolation', state: 'failure', title: message }),
@@ -209,7 +209,7 @@ describe.skipIf(none)('an isolated cluster', () => {
     onTestFinished(() => ignorant.close());
     const { workspace, docker, up } = await openProject(engine, ignorant.socketPath);
     const error = { code: 'CANNOT_ISOLATE', message: expect.stringContaining('instead of the router') };
-    expect(JSON.parse((await up([])).stdout)).toMatchObject({ error });
+    expect(JSON.parse((await up(undefined)).stdout)).toMatchObject({ error });
     expect(await listClusterObjects(workspace.cluster, docker)).toEqual([]);
   });
 });

@@ -32,6 +32,8 @@ const builtProject = {
   Dockerfile: `FROM ${tinyImage}\nCOPY web.json /\n`,
 };
 
+const publishedProject = { 'devcluster.yml': { ...oneNode, network: { publish: engineHost.address, allowed: 'all' } } };
+
 let engine: RemoteEngine;
 beforeAll(async () => {
   if (!none) engine = await startRemoteEngine();
@@ -146,14 +148,14 @@ describe.skipIf(none)('a daemon on another machine', () => {
   });
 
   it('publishes the ports with network.publish, and the servers accept its host name', async () => {
-    const job = await startJob({ 'devcluster.yml': { ...oneNode, network: { publish: engineHost.address } } });
+    const job = await startJob(publishedProject);
     await job.workspace.run('up', '--runtime', 'docker', '--json').json();
     expect(new URL((await readVariables(job.workspace)).MARATHON_URL!).hostname).toBe(engineHost.name);
     expect((await pingMarathon(job)).status).toBe(200);
   });
 
   it("keeps a cluster with network.publish from another job's `prune`, which says how to remove it", async () => {
-    const job = await startJob({ 'devcluster.yml': { ...oneNode, network: { publish: engineHost.address } } });
+    const job = await startJob(publishedProject);
     const { cluster } = job.workspace;
     await job.workspace.run('up', '--runtime', 'docker', '--json').json();
     const { workspace: other } = await startJob({}, { CI: 'true' });

@@ -370,7 +370,7 @@ describe.skipIf(none)("a cluster in Docker that can't be created", () => {
     const { code, stderr } = await workspace.spawn('prune');
     expect(code).toBe(2);
     expect(stderr).toContain(
-      `${workspace.cluster}: its record is gone, but not 2 running containers, 1 network, 2 volumes`,
+      `${workspace.cluster}: its record is gone, but not 3 running containers, 1 network, 2 volumes`,
     );
     const guest = {
       Image: tinyImage,

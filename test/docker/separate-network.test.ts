@@ -4,7 +4,7 @@ import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { skipped } from '../support/skipped.ts';
-import { createDockerWorkspace } from './cluster.ts';
+import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
 import { startNewerApi } from './newer-api.ts';
 import { engineAnswers, engineHasSubpaths, socketPath, testEngine } from './test-engine.ts';
 
@@ -12,6 +12,9 @@ const title = 'an engine in a network of its own';
 const none =
   skipped(await engineAnswers(), title, 'no Docker engine answers') ||
   skipped(process.platform === 'linux', title, 'it needs Linux');
+
+const generateCompose = (workspace: DockerWorkspace) =>
+  workspace.with({ env: { DEVCLUSTER_ALLOWED: 'all' } }).run('generate', 'compose');
 
 it.skipIf(none)('`up`, `doctor` and `generate compose` find out that the host network is out of reach', async () => {
   let isSeparate = true;
@@ -28,7 +31,7 @@ it.skipIf(none)('`up`, `doctor` and `generate compose` find out that the host ne
 
   expect((await workspace.run('doctor')).stdout).toContain("is reached through Docker's API");
   expect(await readTunnel()).toBe('running');
-  const { stdout: composeFile } = await workspace.run('generate', 'compose');
+  const { stdout: composeFile } = await generateCompose(workspace);
   expect(composeFile).toMatch(/127\.0\.0\.1:\d+:8080\/tcp/);
   expect(composeFile).not.toContain('port-forwarder');
 
@@ -77,5 +80,5 @@ it.skipIf(none)('`generate compose` keeps the standard ports with an engine in a
   onTestFinished(() => api.close());
   const workspace = await createDockerWorkspace({ DOCKER_HOST: `unix://${api.socketPath}` });
   onTestFinished(() => workspace.close());
-  expect((await workspace.run('generate', 'compose')).stdout).toMatch(/127\.\d+\.\d+\.1:8080:8080\/tcp/);
+  expect((await generateCompose(workspace)).stdout).toMatch(/127\.\d+\.\d+\.1:8080:8080\/tcp/);
 });

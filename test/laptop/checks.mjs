@@ -12,6 +12,9 @@ const image = 'laptop/busybox:1';
 /** A container's first process ignores SIGTERM unless it has a handler, and a snapshot would then warn of a kill. */
 const idle = 'trap exit TERM; sleep 100000 & wait';
 
+// This machine's kernel has no nftables for IP, so its Docker can't isolate a cluster.
+process.env.DEVCLUSTER_ALLOWED = 'all';
+
 const tryCommand = (command) => spawnSync(command, { shell: true, encoding: 'utf8', timeout: 2000 * timeoutSeconds });
 
 function runCommand(command) {

@@ -31,7 +31,8 @@ const meetings = {
   running: { left: [], opened: ['up'] },
   stopped: { left: ['stop'], opened: ['up'] },
   kept: { left: ['down', '--keep-data'], opened: ['up'] },
-  'without node-2': { left: ['node', 'kill', 'node-2'], opened: ['start'] },
+  // Only `up` isolates a cluster, so `start` refuses an open one in Docker without the variable.
+  'without node-2': { left: ['node', 'kill', 'node-2'], opened: ['start'], variables: { DEVCLUSTER_ALLOWED: 'all' } },
 };
 const runtimes = ['process', ...((await hasEngine()) ? ['docker'] : [])];
 if (runtimes.length === 1) console.log('- Docker: skipped, since no engine answers');
@@ -55,9 +56,9 @@ async function report(title, run) {
   }
 }
 
-async function open(clone, runtime, { left, opened }, commit) {
+async function open(clone, runtime, { left, opened, variables }, commit) {
   const home = mkdtempSync(join(work, 'home-'));
-  const [old, current] = [clone, root].map((folder) => programIn(folder, home));
+  const [old, current] = [programIn(clone, home), programIn(root, home, variables)];
   try {
     await old(['up', '--runtime', runtime, '--engine', 'embedded']);
     await fill(old);
@@ -78,8 +79,8 @@ async function open(clone, runtime, { left, opened }, commit) {
 }
 
 /** @returns runs commands of the devcluster in a folder, on a cluster in the given home */
-function programIn(folder, home) {
-  const env = { PATH: process.env.PATH, HOME: home, XDG_STATE_HOME: join(home, 'state') };
+function programIn(folder, home, variables = {}) {
+  const env = { PATH: process.env.PATH, HOME: home, XDG_STATE_HOME: join(home, 'state'), ...variables };
   return (args, input = '') =>
     new Promise((done, failed) => {
       const all = [
