@@ -14,7 +14,6 @@ import type { AccessProblems } from '../runtime/types.ts';
 import { ensureConsoleToken } from './access/console-token.ts';
 import type { ClusterContext, OpenCluster } from './context.ts';
 import { findOtherJobError } from './daemon/other-job.ts';
-import { findGapIfBlocking, formatBlockingWarning } from './dns/blocking-gap.ts';
 import { warnOfMissedVolumes } from './nodes/missed-volumes.ts';
 import type { Leaders } from './readiness/state.ts';
 import { withClusterLock } from './state/lock.ts';
@@ -115,7 +114,6 @@ async function planAndStart(run: UpRun): Promise<UpResult> {
     () => restartOutdatedUnits(run, cluster, startup),
     () => startAndWaitUntilReady(run, cluster, startup),
   ]);
-  await warnOfBlockingGap(run, cluster);
   warnOfMissedVolumes(run.context.progress, cluster.record);
   return markClusterUp(run, cluster, startup);
 }
@@ -132,12 +130,6 @@ function warnOfRiskySettings({ context }: UpRun, { record: { config, plan } }: P
 function noteListChange(run: UpRun): void {
   const note = describeListChange(run);
   if (note) run.context.progress.note(note);
-}
-
-/** Only agents that run know how their tasks resolve names. `warnOfRiskySettings` has covered the upstream Mesos-DNS. */
-async function warnOfBlockingGap({ context }: UpRun, { record }: PlannedCluster): Promise<void> {
-  const gap = await findGapIfBlocking(record);
-  if (gap && gap.cause !== 'upstream-dns') context.progress.warn(formatBlockingWarning(gap));
 }
 
 async function loadAuthorityIfNeeded({ context, record: { name, config } }: UpRun): Promise<Authority | undefined> {

@@ -76,7 +76,10 @@ describe.skipIf(none)('generate compose', () => {
   it.skipIf(notRoot)('gives upstream programs a gate, which refuses another user', async () => {
     await buildTestImages(new Docker(), [testImages.mesos]);
     const images = toImageSettings({ 'mesos-master': testImages.mesos, 'mesos-agent': testImages.mesos }, {});
-    await writeFile(join(workspace.folder, 'devcluster.yml'), JSON.stringify({ ...images, nodes: [{ ports: 4 }], network: { allowed: 'all' } }));
+    await writeFile(
+      join(workspace.folder, 'devcluster.yml'),
+      JSON.stringify({ ...images, nodes: [{ ports: 4 }], network: { allowed: 'all' } }),
+    );
     await workspace.run('generate', 'compose', '-o', 'docker-compose.yml', '--json').json();
     const file = parse(await readFile(join(workspace.folder, 'docker-compose.yml'), 'utf8')) as ComposeFile;
     await compose('up', '-d');

@@ -1,5 +1,5 @@
 /** @module-tag release */
-import { writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { joinCluster } from '../../src/fixture/index.ts';
@@ -38,4 +38,14 @@ it.skipIf(none)("a worker's cluster takes Docker for an app with an image, and a
   const cluster = await joinCluster({ run, worker: 'w1' });
   onTestFinished(() => cluster.stop());
   expect((await cluster.waitFor('web')).tasksRunning).toBe(1);
+});
+
+it.skipIf(none).for([
+  ['serve', true],
+  ['cd {{folder}} && serve', false],
+] as const)('`init` writes a list for the command "%s": %s', async ([cmd, hasList]) => {
+  const workspace = await openWorkspace();
+  await writeFile(join(workspace.folder, 'web.json'), JSON.stringify({ id: '/web', cmd }));
+  await workspace.with({ env: { DEVCLUSTER_RUNTIME: '' } }).run('init', '--from', 'web.json');
+  expect((await readFile(join(workspace.folder, 'devcluster.yml'), 'utf8')).includes('allowed: []')).toBe(hasList);
 });

@@ -1,11 +1,9 @@
 import type { RecordType } from 'dns-packet';
-import { findBlockingPattern } from '#protocols/devcluster/blocked-names';
 import type { DnsReply } from '#protocols/dns/query';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError, exitCodes } from '#support/errors';
 import { findLocalAddressFor } from '../../cluster/access/local-address.ts';
-import { findBlockingGap, formatBlockingWarning } from '../../cluster/dns/blocking-gap.ts';
-import { explainLookupFailure, hasPlaceholder, isForwarded, lookUpName } from '../../cluster/dns/look-up.ts';
+import { explainLookupFailure, hasPlaceholder, lookUpName } from '../../cluster/dns/look-up.ts';
 import { openCluster } from '../cluster/open-cluster.ts';
 import type { Context } from '../commands.ts';
 import { createStyle } from '../terminal/style.ts';
@@ -27,7 +25,7 @@ const types: readonly RecordType[] = [
 
 /** `dns NAME [TYPE]`: asks the first Mesos-DNS that answers. */
 export async function run(context: Context<'dns'>): Promise<number> {
-  const { plan, allocation, record } = await openCluster(context);
+  const { plan, allocation } = await openCluster(context);
   const name = context.arguments.name.replace(/\.$/, '');
   const requested = (context.arguments.type ?? defaultRecordType(name)).toUpperCase();
   const type = types.find((known) => known === requested);
@@ -39,9 +37,6 @@ export async function run(context: Context<'dns'>): Promise<number> {
     throw new DevclusterError('usage', 'USAGE', `'${name}' is not a DNS name`, {
       hint: adaptCommands('For instance: devcluster dns web.shop.samples.marathon.mesos'),
     });
-  const isListed = isForwarded(plan, name) && findBlockingPattern(name, record.config.network.blocked ?? []);
-  const gap = isListed ? await findBlockingGap(plan) : undefined;
-  if (gap) context.progress.warn(formatBlockingWarning(gap));
   const reply = await lookUpName({ plan, allocation }, name, type);
   const { rcode, answers, authorities, additionals } = reply;
   if (hasPlaceholder(plan, reply))
@@ -52,10 +47,7 @@ export async function run(context: Context<'dns'>): Promise<number> {
     context.progress.note(
       adaptCommands('Only tasks reach these addresses. `devcluster apps` shows where this machine reaches them.'),
     );
-  const explanation =
-    gap?.cause === 'other-nameserver'
-      ? `Mesos-DNS rejects ${name}, but tasks may resolve it.`
-      : explainLookupFailure({ plan, allocation }, name, rcode);
+  const explanation = explainLookupFailure({ plan, allocation }, name, rcode);
   if (explanation) context.progress.note(explanation);
   else if (rcode === 'NXDOMAIN' && name.includes('.marathon.') && name.endsWith(`.${plan.domain}`))
     context.progress.note(adaptCommands('No app with a running task has this name. See `devcluster apps`.'));

@@ -28,7 +28,6 @@ export async function run(context: Context<'doctor'>, unlisted: readonly string[
     findDaemonMismatch: () => findDaemonMismatch(toClusterContext(context), record),
     cluster,
     plan,
-    blocksNames: [config, cluster?.record.config].some((each) => each?.network.blocked?.length),
     config,
     protections: { cluster, config, env: context.env },
     env: context.env,

@@ -5,7 +5,6 @@ import { sleep } from '#support/async/retry';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError, messageOf } from '#support/errors';
 import { findClosestWord } from '#support/text/closest-word';
-import { findGapIfBlocking, formatBlockingWarning } from '../../cluster/dns/blocking-gap.ts';
 import { describeEvent, isAbout } from '../../features/rollout/event-text.ts';
 import type { Destination } from '../../features/targets/destination.ts';
 import { failIfClusterRemoved } from '../../features/targets/removed-cluster.ts';
@@ -40,8 +39,6 @@ export async function run(context: Context<'events'>): Promise<void> {
   const destination = await openDestination(context);
   // A blocked look-up belongs to no app, and has none of Marathon's types.
   const plan = app === undefined && type.length === 0 ? destination.cluster?.plan : undefined;
-  const gap = plan && destination.cluster && (await findGapIfBlocking(destination.cluster.record));
-  if (gap) context.progress.warn(formatBlockingWarning(gap));
   const isEndless = since === undefined || context.options.follow;
   const ended = new AbortController();
   const following = plan && isEndless && printBlockedLookups(context, plan, since ?? Date.now(), ended.signal);

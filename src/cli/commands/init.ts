@@ -39,11 +39,16 @@ export async function run(context: Context<'init'>, confirmProposals?: () => Pro
 }
 
 function assertOptionsFit({ from, build, acceptProposals, isolate, runtime }: Context<'init'>['options']): void {
-  const given = { '--build': build, '--accept-proposals': acceptProposals, '--isolate': isolate };
+  const given = {
+    '--build': build,
+    '--accept-proposals': acceptProposals,
+    '--isolate': isolate,
+    '--no-isolate': isolate === false,
+  };
   const [option] = Object.entries(given).find(([, isGiven]) => isGiven) ?? [];
   if (option && !from)
     throw new DevclusterError('usage', 'USAGE', `${option} needs --from`, {
-      hint: adaptCommands`Run \`devcluster init --from . --build${isolate ? ' --isolate' : ''}\` at the top of your repository.`,
+      hint: adaptCommands`Run \`devcluster init --from . --build${option === '--build' ? '' : ` ${option}`}\` at the top of your repository.`,
     });
   if (isolate && runtime === 'process')
     throw new DevclusterError(

@@ -45,12 +45,7 @@ async function describePendingSettings(context: CommandContext, record: ClusterR
     ? adaptCommands('devcluster up')
     : adaptCommands`devcluster up --config ${formatShellLine([file])}`;
   const name = ownFile ? relative(context.cwd, ownFile) : file;
-  const warning = `${name} has changes that only \`${command}\` applies: ${pending.join(', ')}`;
-  // The preflight check judges the running cluster, so its warnings would seem to ignore the new patterns.
-  const added = loaded.config.network.blocked?.filter((each) => !record.config.network.blocked?.includes(each)) ?? [];
-  return pending.includes('network.blocked') && added.length > 0
-    ? `${warning}. Until you run it, apps can still reach ${added.join(', ')}.`
-    : warning;
+  return `${name} has changes that only \`${command}\` applies: ${pending.join(', ')}`;
 }
 
 /** @returns undefined if the cluster's settings come from elsewhere, so that a difference is no change of the file */

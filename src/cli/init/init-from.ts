@@ -1,5 +1,6 @@
 import { basename } from 'node:path';
 import { adaptCommands } from '#support/command-lines';
+import { unisolatedNote } from '../../config/isolation.ts';
 import type { InitSettings } from '../../features/init/init-file.ts';
 import {
   type InitProposal,
@@ -92,7 +93,7 @@ async function proposeAndWrite(
 }
 
 function toSources({ options }: InitContext, paths: readonly string[]): Sources {
-  return { paths, build: options.build === true, isolate: options.isolate === true };
+  return { paths, build: options.build === true, isolate: options.isolate };
 }
 
 function printFindings({ progress }: InitContext, proposal: InitProposal, fileName: string): void {
@@ -102,8 +103,7 @@ function printFindings({ progress }: InitContext, proposal: InitProposal, fileNa
   for (const paragraph of formatOpenFindings(unsolved)) progress.warn(paragraph);
   if (unsolved.some(({ isExample }) => isExample))
     progress.note(`${fileName} has commented examples for the items below. Uncomment and complete them.`);
-  if (!proposal.startsIsolation)
-    progress.note("Hosts in an app's own files aren't blocked; add them to `network.blocked`.");
+  if (!proposal.allowed) progress.note(unisolatedNote);
 }
 
 /** Prints what an existing configuration lacks for these definitions. */

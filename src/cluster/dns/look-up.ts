@@ -79,7 +79,8 @@ export function explainLookupFailure(cluster: Cluster, name: string, rcode: stri
   const explanation = rcode === 'NOERROR' ? undefined : explainExtraName(plan, name.toLowerCase());
   if (explanation) return explanation;
   const pattern = isForwarded(plan, name) && findBlockingPattern(name, readForwardingSettings(plan).blockedNames);
-  if (pattern) return `${name} is blocked by \`${pattern}\` in \`network.blocked\`.`;
+  const listNote = plan.router ? ' To be reached, it must also be in `network.allowed`.' : '';
+  if (pattern) return `${name} is blocked by \`${pattern}\` in \`network.blocked\`.${listNote}`;
   if (!['SERVFAIL', 'REFUSED'].includes(rcode) || !isForwarded(plan, name)) return undefined;
   if (!readForwardingSettings(plan).enabled)
     return allocation.resolvers?.length === 0

@@ -18,7 +18,6 @@ import { findPrograms } from '../../runtime/process/programs.ts';
 import type { ClusterPlan } from '../../topology/types.ts';
 import { hasIncompatibleNodes, type OpenCluster } from '../context.ts';
 import { type DaemonMismatch, describeMismatch } from '../daemon/mismatch.ts';
-import { describeBlockingGap, findBlockingGap } from '../dns/blocking-gap.ts';
 import { describeMissingUdp } from '../dns/udp-check.ts';
 import { describeFullDisk, findFullDisk, fullDiskHint } from '../state/full-disk.ts';
 import { type DoctorCheck, type DoctorFinding, runCheck } from './check.ts';
@@ -33,8 +32,6 @@ export interface DoctorInput extends Pick<DockerDoctorInput, 'findDockerNeed'> {
   cluster?: OpenCluster | undefined;
   /** The plan of the user's cluster, if it exists. */
   plan?: ClusterPlan | undefined;
-  /** Whether the cluster or its configuration has `network.blocked`. */
-  blocksNames?: boolean;
   protections?: ProtectionsInput;
   /** The state folder. */
   root: string;
@@ -62,7 +59,6 @@ export async function runChecks(input: DoctorInput): Promise<DoctorCheck[]> {
       ? {}
       : { 'dns-port': () => checkDnsPort(input.plan), names: () => checkNames(input.env) }),
     nameservers: () => input.plan && checkNameservers(input.plan),
-    'blocked-names': () => checkBlockedNames(input),
     proxy: () => checkShellProxy(input),
     zookeeper: () => checkZooKeeper(input.env),
     'cluster-daemon': () => checkClusterDaemon(input),
@@ -210,11 +206,6 @@ async function checkDnsPort(plan: ClusterPlan | undefined): Promise<DoctorFindin
   const failure = await findBindError('127.1.2.3', 53, 'tcp');
   if (!failure) return { state: 'ok', title: "The cluster's name server, Mesos-DNS, can use the standard port 53" };
   return { state: 'note', title: `As a local process, Mesos-DNS will use a port other than 53 (${failure})`, hint };
-}
-
-async function checkBlockedNames({ plan, blocksNames }: DoctorInput): Promise<DoctorFinding | undefined> {
-  const gap = plan && blocksNames ? await findBlockingGap(plan) : undefined;
-  return gap && { state: 'warning', title: describeBlockingGap(gap), hint: gap.remedy };
 }
 
 function checkNameservers(plan: ClusterPlan): DoctorFinding | undefined {

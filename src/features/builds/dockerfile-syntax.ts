@@ -78,7 +78,7 @@ const removeQuotes = (word: string): string => word.replace(/["']/g, '');
  * Lists the names and values that `ARG` or `ENV` sets.
  * @param args the build's arguments, which replace the defaults of `ARG` even if they are empty
  */
-export function listAssignedValues({ keyword, words }: Instruction, args: Record<string, string>): Assignment[] {
+function listAssignedValues({ keyword, words }: Instruction, args: Record<string, string>): Assignment[] {
   if (keyword !== 'ARG' && keyword !== 'ENV') return [];
   const [firstWord = '', ...otherWords] = words;
   // The legacy form `ENV NAME some value` sets one variable.

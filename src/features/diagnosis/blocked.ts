@@ -11,7 +11,7 @@ const maxNames = 3;
 
 /** Says that a name is blocked, and which lines of devcluster.yml let it resolve. */
 export function describeBlockedLookup({ name, pattern }: BlockedName): string {
-  return adaptCommands`${name} is blocked: add \`${name}: /APP\` to \`network.aliases\` for a stand-in, or remove \`${pattern}\` from \`network.blocked\` to reach the real host, and run \`devcluster up\``;
+  return adaptCommands`${name} is blocked: add \`${name}: /APP\` to \`network.aliases\` for a stand-in, or remove \`${pattern}\` from \`network.blocked\` to reach the real host, which an isolated cluster must also have in \`network.allowed\`, and run \`devcluster up\``;
 }
 
 /**

@@ -9,7 +9,6 @@ import { publishIgnoredError } from '#support/ignored-errors';
 import { readCpuContention } from '#support/time/cpu-contention';
 import type { MasterState, MesosClient, TaskState } from '../../clients/mesos.ts';
 import { createSecretStore, storedValues } from '../../cluster/data/secret-store.ts';
-import { findBlockingGap } from '../../cluster/dns/blocking-gap.ts';
 import { createLostNodesQuery } from '../../cluster/status.ts';
 import type { LostNodes } from '../../components/outage.ts';
 import { findNameserverChange } from '../../runtime/docker/network/resolvers.ts';
@@ -170,11 +169,7 @@ function createLocalEvidence(
       const needs = { ...readLaunchNeeds({ ...definitionOf(workload) }), hasReservation: hasReservation(workload) };
       return marathonSetup && findMarathonLimit(marathonSetup, needs);
     },
-    async blockedLookups() {
-      const lookups = await fetchBlockedLookups(plan);
-      // Where tasks don't ask Mesos-DNS, its look-ups come from others, such as the command `dns`.
-      return lookups.length > 0 && (await findBlockingGap(plan)) ? [] : lookups;
-    },
+    blockedLookups: () => fetchBlockedLookups(plan),
     nameserverChange: () => findNameserverChange(plan),
   };
 }

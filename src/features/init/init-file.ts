@@ -9,7 +9,7 @@ export const parallelComment = '# parallel: true # deploys the apps at once, as 
 export const strictComment = '# strict: true # rejects what Marathon 1.11 would refuse, ignore or never finish';
 
 export const isolateComment =
-  '# Apps can reach production. With --isolate, `init --from` writes `network.allowed`, which prevents that.';
+  '# In Docker, apps reach only the outside hosts that `network.allowed` lists. Local processes can reach production.';
 
 /** Each worktree's cluster needs its own memory and data, so `init` leaves the choice to the user. */
 export const worktreesComment = '# worktrees: separate # gives each linked git worktree its own cluster';

@@ -7,7 +7,6 @@ import { fallBackTo } from '#support/ignored-errors';
 import { createRecordStore } from '../../cluster/state/record.ts';
 import { applyDefaults } from '../../config/defaults.ts';
 import { parseConfigFile } from '../../config/file.ts';
-import { isIsolated } from '../../config/isolation.ts';
 import { loadConfig } from '../../config/load.ts';
 import { checkRules } from '../../config/rules.ts';
 import { settings } from '../../config/settings.ts';
@@ -17,13 +16,10 @@ import type { DefinitionText } from '../definitions/parse.ts';
 import { shellVariableOf } from '../definitions/variables.ts';
 import { listReplacedVariables } from '../loading/read.ts';
 import { formatInline } from '../preflight/findings.ts';
-import { blockOutsideNames } from '../preflight/propose.ts';
 import { type InitSettings, isolateComment, parallelComment, strictComment, worktreesComment } from './init-file.ts';
 import { applyProposals } from './init-proposals.ts';
-import { describeDockerfileHosts } from './internal/build-warnings.ts';
 import { proposeCompileSteps } from './internal/compile-steps.ts';
 import { listCompileWarnings } from './internal/compile-warnings.ts';
-import { withAllowedHosts } from './internal/fetch-hosts.ts';
 import {
   formatApps,
   formatBuild,
@@ -42,8 +38,8 @@ export interface Sources {
   paths: readonly string[];
   /** Whether the apps are matched to the repository's Dockerfiles. */
   build: boolean;
-  /** Whether the configuration gets `network.allowed`. */
-  isolate?: boolean;
+  /** Whether `network.allowed` is a list or `all`. By default, it is a list unless the project gets local processes. */
+  isolate?: boolean | undefined;
 }
 
 /** Everything that `init --from` proposes. */
@@ -54,11 +50,7 @@ export interface InitProposal extends ConfigProposal {
   /** The templates that use the variables. */
   templates: DefinitionText[];
   report: SearchReport;
-  /** Whether the proposal isolates a configuration that wasn't isolated. */
-  startsIsolation: boolean;
 }
-
-type DefinitionsProposal = Omit<InitProposal, 'startsIsolation'>;
 
 interface WriteOptions {
   file: string;
@@ -89,11 +81,12 @@ export async function proposeAdditions(
   const isListed = (path: string) =>
     [path, dirname(path)].some((each) => config.apps.includes(resolve(context.cwd, each)));
   const builtApps = (config.build ?? []).flatMap(({ app }) => app);
+  const changesIsolation = sources.isolate !== undefined && proposal.allowed !== config.network.allowed;
   const lines = [
     ...formatApps(proposal.apps.filter((path) => !isListed(path))),
     ...formatBuild(proposal.build.filter(({ app }) => !builtApps.includes(String(app)))),
     ...formatVariables(proposal.variables),
-    ...formatProposal(proposal, proposal.startsIsolation),
+    ...formatProposal(proposal, changesIsolation ? proposal.allowed : undefined),
   ];
   return { proposal, lines };
 }
@@ -119,34 +112,28 @@ export async function writeProposedConfig(
   return { runtime: needsDocker ? 'docker' : chosen.runtime };
 }
 
-async function propose(context: OperationContext, sources: Sources, config: ClusterConfig): Promise<InitProposal> {
-  const startsIsolation = sources.isolate === true && !isIsolated(config);
-  const proposal = await proposeForSources(context, sources, startsIsolation ? withAllowedHosts(config, []) : config);
-  return { ...proposal, startsIsolation };
-}
-
 /** Without `build`, the paths mean what they mean to `deploy`, and the repository is searched only if that fails. */
-async function proposeForSources(
+async function propose(
   context: OperationContext,
-  { paths, build }: Sources,
+  { paths, build, isolate }: Sources,
   config: ClusterConfig,
-): Promise<DefinitionsProposal> {
+): Promise<InitProposal> {
   const apps = toConfigPaths(context.cwd, paths);
-  const plain = build ? undefined : await proposeConfigForFiles(context, apps, config).catch(ignoreUsageError);
-  if (!plain) return searchAndPropose(context, { paths: apps, build }, config);
+  const plain = build ? undefined : await proposeConfigForFiles(context, apps, config, isolate).catch(ignoreUsageError);
+  if (!plain) return searchAndPropose(context, { paths: apps, build, isolate }, config);
   // This search only adds advice, so the call succeeds without it.
   const unused = await findUnusedFiles(context.cwd, apps, plain.files).catch(fallBackTo(undefined));
   const report = unused ? describeUnusedFiles(unused) : {};
-  return { ...blockOutsideNames(plain, config, true), apps, build: [], variables: [], templates: [], report };
+  return { ...plain, apps, build: [], variables: [], templates: [], report };
 }
 
 async function searchAndPropose(
   context: OperationContext,
-  { paths, build }: Sources,
+  { paths, build, isolate }: Sources,
   config: ClusterConfig,
-): Promise<DefinitionsProposal> {
+): Promise<InitProposal> {
   const search = await searchRepository(context.cwd, paths, build);
-  const proposal = await proposeConfigForSearch(context, search, config);
+  const proposal = await proposeConfigForSearch(context, search, config, isolate);
   const variables = search.variables.filter(({ name }) => !Object.hasOwn(config.variables ?? {}, name));
   const steps = proposeCompileSteps(search.repository, search.built);
   // A proposed step takes the place of the warning about the files that it creates.
@@ -156,14 +143,10 @@ async function searchAndPropose(
     use: { ...match.use, app: String(proposal.build[i]!.app) },
     missing: match.missing.filter((path) => !steps[i]?.outputs?.includes(join(match.build.context ?? '.', path))),
   }));
-  const unsolved = [...search.broken, ...proposal.unsolved];
-  const withBlockedNames = blockOutsideNames({ ...proposal, unsolved }, config, !build);
-  const buildWarnings = [
-    listCompileWarnings(search.repository, search.built),
-    describeDockerfileHosts(built, config, withBlockedNames.solved) ?? [],
-  ].flat();
+  const buildWarnings = listCompileWarnings(search.repository, search.built);
   return {
-    ...withBlockedNames,
+    ...proposal,
+    unsolved: [...search.broken, ...proposal.unsolved],
     apps: proposal.files,
     build: proposal.build.map((item, i) => ({ ...item, step: steps[i] })),
     variables,
@@ -188,17 +171,14 @@ function formatFile(
     ...formatApps(proposal.apps),
     ...(proposal.appCount > 1 ? [parallelComment] : []),
     strictComment,
-    ...(proposal.startsIsolation ? [] : [isolateComment]),
+    ...(proposal.allowed ? [] : [isolateComment]),
     'samples: false',
     ...(needsDocker ? ['runtime: docker # for build'] : []),
     ...options,
     ...formatBuild(proposal.build),
     ...(proposal.build.length > 0 ? liveExample : []),
     ...formatVariables(proposal.variables),
-    ...formatProposal(
-      { ...proposal, solved: [...proposal.solved, ...(proposal.optional ?? [])] },
-      proposal.startsIsolation,
-    ),
+    ...formatProposal({ ...proposal, solved: [...proposal.solved, ...(proposal.optional ?? [])] }, proposal.allowed),
   ];
   return `${lines.join('\n')}\n`;
 }

@@ -75,7 +75,6 @@ export function applyProposals<T extends Proposals>(proposal: T, isAccepted: boo
       step: step && { ...step, isExample: !(isAccepted && step.isKnownGoal) },
     })),
     solved: [
-      // A blocked name stays blocked, since an alias wins anyway.
       ...solved.filter((finding) => !(isAccepted && finding.kind === 'secret' && findService(finding))),
       ...services.flatMap(({ findings }) => findings).map((finding) => ({ ...finding, isExample: !isAccepted })),
     ],

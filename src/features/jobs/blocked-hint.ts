@@ -1,7 +1,6 @@
-// Names the blocked hosts that a failed job has looked up, since the preflight check doesn't warn of them.
+// Names the blocked hosts that a failed job has looked up.
 import { fallBackTo } from '#support/ignored-errors';
 import { listAddressSpellings, maskValues } from '#support/secrets/mask';
-import { findBlockingGap } from '../../cluster/dns/blocking-gap.ts';
 import type { ClusterPlan } from '../../topology/types.ts';
 import { describeBlockedLookup, selectBlockedLookups } from '../diagnosis/blocked.ts';
 import { fetchBlockedLookups } from '../diagnosis/fetch-blocked-lookups.ts';
@@ -15,7 +14,6 @@ export async function fetchBlockedHint(
   { output, startedAt }: { output: string; startedAt: string },
 ): Promise<string | undefined> {
   const lookups = (await fetchBlockedLookups(plan).catch(fallBackTo([]))).filter(({ lastAt }) => lastAt >= startedAt);
-  if (lookups.length === 0 || (await findBlockingGap(plan))) return undefined;
   const definition = JSON.stringify([app, command, env]);
   const lines = selectBlockedLookups(lookups, { definition, output, deployedAt: startedAt }, '').map(
     (lookup) => `${describeBlockedLookup(lookup)}.`,

@@ -1,9 +1,8 @@
 // Keeps a job with an app's variables, such as a migration, away from databases outside this machine.
-import { hostname, networkInterfaces } from 'node:os';
 import { fallBackTo } from '#support/ignored-errors';
-import { findBlockingGap } from '../../cluster/dns/blocking-gap.ts';
 import { hasPlaceholder, lookUpName } from '../../cluster/dns/look-up.ts';
-import { isolationRemedy } from '../../config/host-access.ts';
+import { createTaskNetwork, decideHostAccess, isolationRemedy, type TaskNetwork } from '../../config/host-access.ts';
+import { servicesOf } from '../../topology/services.ts';
 import type { OperationContext } from '../context.ts';
 import { type ClusterDestination, requireMesos } from '../targets/destination.ts';
 import type { AppJob } from './app-job.ts';
@@ -14,21 +13,12 @@ import {
   describeOutsideDatabase,
   type OutsideDatabase,
 } from './internal/database-refusal.ts';
-import { listDatabaseUses, listGuessedUses } from './internal/database-uses.ts';
-import {
-  canBlockHost,
-  decideJobAccess,
-  explainReach,
-  isLocalHost,
-  type NameResolution,
-  parseResolverFiles,
-} from './internal/host-reach.ts';
+import { type DatabaseUse, listDatabaseUses, listGuessedUses } from './internal/database-uses.ts';
+import { parseResolverFiles } from './internal/resolver-files.ts';
 import { listHostEntries, listJobTexts, listParameters } from './internal/workload-texts.ts';
 import { runJob } from './job.ts';
 
 const probeTimeoutMs = 30_000;
-/** A warning isn't worth a job that probes the resolver, so it assumes the usual one. */
-const usualResolution: NameResolution = { nameserver: 'embedded', hosts: new Map() };
 
 /**
  * Rejects a job that could change a database outside this machine.
@@ -69,57 +59,50 @@ async function findOutsideDatabases(
   allow: readonly string[],
 ): Promise<OutsideDatabase[]> {
   const { plan, record } = destination.cluster;
-  const localHosts = new Set([
-    hostname().toLowerCase(),
-    ...Object.values(networkInterfaces()).flatMap((list = []) => list.map(({ address }) => address)),
-    ...plan.nodes.flatMap(({ name, allocation }) => [name, allocation.address]),
-  ]);
+  const usualNetwork = createTaskNetwork(record.config, plan);
   const texts = await listJobTexts(context, destination.name, job);
-  const allowed = plan.router?.allowed;
-  const guesses = listGuessedUses(texts, allow)
-    .filter(({ host }) => explainReach(host, record.config, localHosts, usualResolution))
-    .filter(({ host }) => decideJobAccess(host, allowed, usualResolution) !== 'refused');
+  // A warning isn't worth a job that probes the resolver, so it assumes the usual one.
+  const guesses = selectReachable(listGuessedUses(texts, allow), usualNetwork);
   if (guesses.length > 0) context.progress.warn(describeGuessedDatabases(job.app.id, guesses));
-  const uses = listDatabaseUses(texts, allow).filter(({ host }) => !isLocalHost(host, record.config, localHosts));
+  const uses = listDatabaseUses(texts, allow).filter(
+    ({ host }) => decideHostAccess({ ...usualNetwork, nameserver: undefined }, host) !== 'local',
+  );
   if (uses.length === 0) return [];
-  const resolution = await readNameResolution(context, destination, job);
-  const databases = uses.flatMap((use) => {
-    const reason = explainReach(use.host, record.config, localHosts, resolution);
-    const access = decideJobAccess(use.host, allowed, resolution);
-    return reason ? { ...use, reason, access, isBlockable: canBlockHost(use.host, resolution) } : [];
-  });
-  const refusals = await Promise.all(databases.map((each) => isRefusedByRouter(destination, each, resolution)));
+  const { asksMesosDns, hosts } = await inspectResolver(context, destination, job);
+  const dns = plan.nodes.flatMap(servicesOf).find(({ component }) => component === 'mesos-dns');
+  const network = { ...usualNetwork, nameserver: asksMesosDns ? dns?.engine : undefined, hosts };
+  const databases = selectReachable(uses, network);
+  const refusals = await Promise.all(databases.map((each) => getsPlaceholder(destination, each, network)));
   return databases.filter((_, i) => !refusals[i]);
 }
 
-/** If the list has addresses, only a placeholder proves that an unlisted name doesn't resolve to one of them. */
-async function isRefusedByRouter(
-  { cluster: { plan, record } }: ClusterDestination,
-  { host, access }: OutsideDatabase,
-  { nameserver }: NameResolution,
-): Promise<boolean> {
-  // A job may get another reply from its own nameserver, or for a short name from its search domains.
-  if (access !== 'by-address' || !nameserver || !host.includes('.')) return access === 'refused';
-  const reply = await lookUpName(record, host, 'A').catch(fallBackTo(undefined));
-  return reply !== undefined && hasPlaceholder(plan, reply);
+function selectReachable(uses: readonly DatabaseUse[], network: TaskNetwork): OutsideDatabase[] {
+  return uses.flatMap((use) => {
+    const access = decideHostAccess(network, use.host);
+    if (access === 'local' || access === 'refused') return [];
+    const isUsuallyLocal =
+      decideHostAccess({ ...network, nameserver: 'embedded', hosts: new Map() }, use.host) === 'local';
+    return { ...use, access, isUsuallyLocal };
+  });
 }
 
-async function readNameResolution(
-  context: OperationContext,
-  destination: ClusterDestination,
-  job: AppJob,
-): Promise<NameResolution> {
-  const { asksMesosDns, hosts } = await inspectResolver(context, destination, job);
-  const gap = await findBlockingGap(destination.cluster.plan, asksMesosDns);
-  if (!gap) return { nameserver: 'embedded', hosts };
-  return { nameserver: asksMesosDns && gap.cause === 'upstream-dns' ? 'mesos' : undefined, hosts };
+/** If the list has addresses, only a placeholder proves that an unlisted name doesn't resolve to one of them. */
+async function getsPlaceholder(
+  { cluster: { plan, record } }: ClusterDestination,
+  { host, access }: OutsideDatabase,
+  { nameserver }: TaskNetwork,
+): Promise<boolean> {
+  // A job may get another reply from its own nameserver, or for a short name from its search domains.
+  if (access !== 'by-address' || !nameserver || !host.includes('.')) return false;
+  const reply = await lookUpName(record, host, 'A').catch(fallBackTo(undefined));
+  return reply !== undefined && hasPlaceholder(plan, reply);
 }
 
 async function inspectResolver(
   context: OperationContext,
   destination: ClusterDestination,
   job: AppJob,
-): Promise<{ asksMesosDns: boolean; hosts: NameResolution['hosts'] }> {
+): Promise<{ asksMesosDns: boolean; hosts: TaskNetwork['hosts'] }> {
   const { nodes, runtime } = destination.cluster.plan;
   if (runtime === 'process') {
     const { firstNameserver, hosts } = parseResolverFiles(await readResolverFiles(context, destination, job));

@@ -27,8 +27,6 @@ interface CheckOptions {
   force?: boolean;
   /** All of the project's files, if the command has read them. */
   project?: readonly Definitions[] | undefined;
-  /** Whether the command has started the cluster, and so has warned of its problems. */
-  isAfterUp?: boolean;
 }
 
 /**
@@ -41,17 +39,13 @@ export async function checkDefinitions(
   context: OperationContext,
   destination: Destination,
   definitions: readonly RenderedDefinitions[],
-  { force = false, project, isAfterUp = false }: CheckOptions = {},
+  { force = false, project }: CheckOptions = {},
 ): Promise<Problems> {
   const { cluster } = destination;
   return withMaskedOutput(context, definitions, async (masked) => {
     const { findings, warnings } = await withProjectApps(masked, withSharedReadings(destination), project, (withApps) =>
-      checkWithPreflight(
-        masked,
-        withApps,
-        definitions,
-        () => assertDeployable(masked, withApps, definitions, { force }),
-        { isAfterUp },
+      checkWithPreflight(masked, withApps, definitions, () =>
+        assertDeployable(masked, withApps, definitions, { force }),
       ),
     );
     const differences = cluster ? await describeLocalDifferences(cluster, definitions) : [];
@@ -95,7 +89,6 @@ export async function checkWithPreflight(
   destination: Destination,
   definitions: readonly RenderedDefinitions[],
   validate: () => Promise<void>,
-  { isAfterUp = false } = {},
 ): Promise<Problems> {
   const rejection = await validate().catch((error: unknown) => {
     if (error instanceof DevclusterError && error.kind === 'usage') return error;
@@ -109,7 +102,7 @@ export async function checkWithPreflight(
     ...(await Promise.all(definitions.map((file) => checkUnknownFields(context, destination, file)))).flat(),
     ...(await describeUpstreamIssues(destination, definitions)),
   ];
-  const problems = selectProblems({ findings, warnings }, ({ isClusterWide }) => !(isAfterUp && isClusterWide));
+  const problems = { findings, warnings };
   if (!rejection) return problems;
   const others = selectProblems(
     problems,

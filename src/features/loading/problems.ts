@@ -6,7 +6,7 @@ import type { Progress } from '#support/logging/progress';
 import { formatShellLine } from '#support/processes/shell-quoting';
 import { pointAtServers } from '../builds/proposal-hint.ts';
 import type { AppPlan } from '../planner/types.ts';
-import { condenseBlockedHosts, formatFindings } from '../preflight/findings.ts';
+import { formatFindings } from '../preflight/findings.ts';
 import type { AppWarning, Finding } from '../preflight/types.ts';
 import type { Destination } from '../targets/destination.ts';
 
@@ -22,7 +22,7 @@ interface CommandOutcome {
   diffArguments?: readonly string[] | undefined;
 }
 
-type Problem = Pick<Finding, 'app' | 'failsUpstream' | 'mayBeNew' | 'isClusterWide'>;
+type Problem = Pick<Finding, 'app' | 'failsUpstream' | 'mayBeNew'>;
 
 export function listChangedIds(plans: readonly Pick<AppPlan, 'id' | 'change'>[]): string[] {
   return plans.filter(({ change }) => change !== 'none').map(({ id }) => id);
@@ -43,18 +43,16 @@ export function formatProblems({ findings, warnings }: Problems): string[] {
 export function warnOfProblems(
   progress: Progress,
   { cluster }: Destination,
-  { findings, warnings }: Problems,
+  problems: Problems,
   outcome?: CommandOutcome,
 ): void {
-  const problems = { findings: condenseBlockedHosts(findings), warnings };
   const { changedIds, diffArguments = [] } = (progress.isBrief && progress.isTerminal && outcome) || {};
   const isShown = ({ app, mayBeNew }: Problem) =>
     !changedIds || mayBeNew || changedIds.some((id) => isIdInGroup(id, app));
   const shown = selectProblems(problems, isShown);
   for (const paragraph of formatProblems(shown)) progress.warn(paragraph);
-  // A proposed server may stand in for a blocked host, so the findings without a warning count too.
   const proposal =
-    findings.filter(isShown).some(({ kind, undeployedApp }) => kind === 'address' && !undeployedApp) &&
+    shown.findings.some(({ kind, undeployedApp }) => kind === 'address' && !undeployedApp) &&
     pointAtServers(cluster?.record.configFile);
   if (proposal) progress.note(proposal);
   const { length: count } = [...problems.findings, ...problems.warnings].filter((problem) => !isShown(problem));

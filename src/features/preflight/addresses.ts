@@ -6,12 +6,10 @@ import { parseAliasTarget } from '#protocols/devcluster/extra-names';
 import { hostnameOf } from '#protocols/marathon/definition/path-id';
 import { dcosDomain, listLabelledPorts, type Vip } from '#protocols/marathon/vips';
 import { adaptCommands } from '#support/command-lines';
-import { decideHostAccess } from '../../config/host-access.ts';
+import { createTaskNetwork, decideHostAccess, localHost, type TaskNetwork } from '../../config/host-access.ts';
 import { describeIntendedName, findIntendedName } from '../diagnosis/intended-name.ts';
 import { type Address, findAddresses, findAddressesInVariable } from './find-addresses.ts';
 import { createFinding, describeFix, manualEditRemedy, patch, setting } from './findings.ts';
-import { selectAllowedHosts } from './internal/allowed.ts';
-import { checkBlocklist, judgeBlocking } from './internal/blocked.ts';
 import { findMissingPort } from './internal/missing-port.ts';
 import { dcosPlatform } from './internal/roles.ts';
 import { balancerId, balancerSetting, servicesOf } from './internal/routing.ts';
@@ -22,8 +20,7 @@ import { appOf, formatExec, podContainersOf } from './workloads.ts';
 /** An index of all host names that resolve to something in the cluster. */
 interface Directory {
   config: LocalCluster['config'];
-  /** The list of an isolated cluster. */
-  allowed: readonly string[] | undefined;
+  network: TaskNetwork;
   /** The names and addresses that work without further settings. */
   served: ReadonlySet<string>;
   aliases: ReadonlyMap<string, string>;
@@ -49,7 +46,7 @@ export function checkAddresses(
   const nodes = (plan?.nodes ?? []).flatMap(({ name, allocation }) => [name, allocation.address]);
   const directory: Directory = {
     config,
-    allowed: selectAllowedHosts(cluster),
+    network: createTaskNetwork(config, plan),
     served: new Set([...services, ...nodes]),
     aliases: new Map(Object.entries(aliases).map(([name, target]) => [name.toLowerCase(), target])),
     definitions: all.map(({ spec }) => spec),
@@ -58,17 +55,12 @@ export function checkAddresses(
     virtualHosts: new Set(all.flatMap(servicesOf).flatMap(({ virtualHosts }) => virtualHosts)),
     findService: createServiceFinder(all),
   };
-  const findings = workloads.flatMap((workload) =>
+  return workloads.flatMap((workload) =>
     listAddresses(workload).flatMap(({ field, value, ...address }) => {
       const verdict = judgeAddress(address, { workload, field, value }, directory);
-      if (!verdict) return [];
-      // An alias wins over `network.blocked`.
-      const isAlias = directory.aliases.has(address.host);
-      const blocking = isAlias ? {} : judgeBlocking(verdict.problem, address.host, workload, cluster);
-      return [createFinding(workload, { kind: 'address', field, host: address.host, ...verdict, ...blocking })];
+      return verdict ? createFinding(workload, { kind: 'address', field, host: address.host, ...verdict }) : [];
     }),
   );
-  return [...findings, ...checkBlocklist(workloads, cluster)];
 }
 
 /** Lists the addresses in a workload's variables and command, except those that Docker puts into its hosts file. */
@@ -92,9 +84,6 @@ export function listAddresses(workload: ParsedDefinition): (Address & Omit<Use, 
     ]),
   ].filter(({ host }) => !ownHosts.includes(host));
 }
-
-/** Loopback, wildcard and multicast addresses, netmasks, and the names of this machine. */
-export const localHost = /^(127|0|22[4-9]|23\d|255)(\.\d+){3}$|(^|\.)localhost$|\.docker\.internal$/;
 
 /** Whether a host is neither this machine, nor a name that a cluster's service discovery could serve. */
 export function isOutsideHost(host: string, domain: string): boolean {
@@ -149,14 +138,15 @@ function proposeSpelling(host: string, { workload }: Use, { definitions, config 
 function judgeForeignName({ host, port, isCertain }: Address, use: Use, directory: Directory): Verdict | undefined {
   const leavesClusterProblem = `${host} leads out of the cluster, perhaps to production`;
   const problem = `nothing serves ${host}`;
-  const access = decideHostAccess(directory.allowed, host, port);
+  const access = decideHostAccess(directory.network, host, port);
   if (directory.virtualHosts.has(host)) {
     // An app's virtual host needs its alias in an isolated cluster too.
     const fix = alias(host, balancerId);
     return access === 'refused' ? { problem, fix } : { problem: leavesClusterProblem, fix, access };
   }
   const serviceName = serviceNameIn(host);
-  if (serviceName === undefined) return { ...redirectByHand(host, leavesClusterProblem, use, directory), access };
+  if (serviceName === undefined)
+    return access === 'local' ? undefined : { ...redirectByHand(host, leavesClusterProblem, use, directory), access };
   const target = directory.findService(serviceName);
   if (target) return { problem, fix: alias(host, findPortOwner(target, port, directory) ?? target.id) };
   if (serviceName.startsWith('marathon-lb')) return { problem, fix: alias(host, balancerId) };

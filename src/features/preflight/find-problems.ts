@@ -3,16 +3,13 @@
 
 import { existsSync } from 'node:fs';
 import { isIdInGroup } from '#protocols/marathon/definition/path-id';
-import { readTextIfExists } from '#support/files/file-io';
 import { fallBackTo } from '#support/ignored-errors';
 import type { GroupInput, MarathonClient } from '../../clients/marathon.ts';
 import { fetchDeployedDefinitions } from '../../clients/workloads.ts';
-import { findGapIfBlocking } from '../../cluster/dns/blocking-gap.ts';
 import type { OperationContext } from '../context.ts';
 import type { Definitions } from '../definitions/definition.ts';
 import { listRemovedByGroup } from '../definitions/group-removals.ts';
 import { toAppDefinition } from '../definitions/responses.ts';
-import { listWords } from '../diagnosis/name-mentions.ts';
 import { openSecretStore } from '../secrets/cluster-secrets.ts';
 import type { Destination } from '../targets/destination.ts';
 import { omitRefusedAddresses, withoutPatchAdvice } from './findings.ts';
@@ -125,25 +122,13 @@ async function findWorkloadProblems(
   const ids = new Set(workloads.map(({ id }) => id));
   const peers = running.filter(({ id }) => !ids.has(id));
   const missing = await findMissing(context, cluster, listPrerequisites(workloads));
-  const local = {
-    config: record.config,
-    plan,
-    isRoot: process.getuid?.() === 0,
-    blockingGap: await findGapIfBlocking(record),
-    machineHosts: await readMachineHosts(cluster),
-  };
+  const local = { config: record.config, plan, isRoot: process.getuid?.() === 0 };
   const findings = runPreflight({ workloads, peers, missing, cluster: local });
   if (!findings.some(({ blocks }) => blocks === 'placement')) return findings;
   const { explainDroppedNodes } = await import('./internal/dropped-nodes.ts');
   return explainDroppedNodes(findings, record, (nodes) =>
     runPreflight({ workloads, peers, missing, cluster: { ...local, config: { ...local.config, nodes } } }),
   ).catch(fallBackTo(findings));
-}
-
-async function readMachineHosts({ record, plan }: Cluster): Promise<Set<string> | undefined> {
-  if (plan.runtime !== 'process' || !record.config.network.blocked?.length) return undefined;
-  const text = await readTextIfExists('/etc/hosts').catch(fallBackTo(undefined));
-  return listWords(text?.replace(/#.*/g, '') ?? '');
 }
 
 async function findMissing(

@@ -80,38 +80,11 @@ export function omitRefusedAddresses(findings: readonly Finding[]): Finding[] {
   return findings.filter(({ access }) => access !== 'refused');
 }
 
-/**
- * Reduces the findings about the hosts of `network.blocked` to what the user can still settle. A blocked host gets no
- * warning, and the hosts that resolve all the same share one for each cause. JSON output keeps a finding for each host.
- */
-export function condenseBlockedHosts(findings: readonly Finding[]): Finding[] {
-  const joinHosts = (group: readonly Finding[]) => [...new Set(group.map(({ host }) => host))].join(', ');
-  const inClusterGap = findings.filter(({ blocking }) => blocking?.type === 'cluster-gap');
-  return findings.flatMap((finding) => {
-    const { app, problem, blocking, isClusterWide, kind } = finding;
-    // The cluster's warning stands for the hosts of all apps, so it is also shown if its own app is unchanged.
-    if (isClusterWide && kind === 'address' && inClusterGap.length > 0)
-      return { ...finding, problem: `${problem}; the apps name ${joinHosts(inClusterGap)}`, mayBeNew: true };
-    if (!blocking) return finding;
-    if (blocking.type !== 'app-gap') return [];
-    const { reason } = blocking;
-    const group = findings.filter(
-      (each) => each.app === app && each.blocking?.type === 'app-gap' && each.blocking.reason === reason,
-    );
-    if (group[0] !== finding) return [];
-    return {
-      ...finding,
-      field: [...new Set(group.map(({ field }) => field))].join(', '),
-      problem: `network.blocked can't stop ${joinHosts(group)}, since ${reason}`,
-      remedy: 'Remove that cause, or replace the addresses with `patches` in devcluster.yml.',
-    };
-  });
-}
-
 const accessNotes: Partial<Record<HostAccess, string>> = {
   open: isolationRemedy,
   listed: '`network.allowed` lists this host.',
   'by-address': '`network.allowed` opens this host if it resolves to a listed address.',
+  'by-name': '`network.allowed` opens this address if a listed name resolves to it.',
 };
 
 function formatRemedy({ remedy, access }: Finding): string {

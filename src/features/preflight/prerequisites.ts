@@ -3,7 +3,7 @@
 import { findNetworkParameter, findParameterProblems } from '#protocols/docker/parameters';
 import { usesHostNetwork } from '#protocols/marathon/definition/normalize';
 import { adaptCommands } from '#support/command-lines';
-import { decideHostAccess } from '../../config/host-access.ts';
+import { decideHostAccess, type TaskNetwork } from '../../config/host-access.ts';
 import { usedSecrets } from '../definitions/secret-references.ts';
 import { imagesOf } from '../definitions/shape.ts';
 import { createFinding, describeFix, itemPath, manualEditRemedy, patch, setting } from './findings.ts';
@@ -154,19 +154,27 @@ export function checkLogDriver(workload: ParsedDefinition): Finding[] {
 export function checkResolverParameters(
   workload: ParsedDefinition,
   ownAddresses: readonly string[],
-  allowed: readonly string[] | undefined,
+  network: TaskNetwork,
 ): Finding[] {
   return (appOf(workload)?.container?.docker?.parameters ?? []).flatMap(({ key, value }) => {
     const address = /(?:^|[:=])((?:\d+\.){3}\d+)$/.exec(value)?.[1];
     if (!address || !['dns', 'add-host'].includes(key) || ownAddresses.includes(address)) return [];
-    if (key === 'add-host' && /^(127\.|0\.0\.0\.0$)/.test(address)) return [];
+    const access = key === 'add-host' ? decideHostAccess(network, address) : undefined;
+    if (access === 'local') return [];
     const field = itemPath('container.docker.parameters', `value=${value}`);
     const problem =
       key === 'dns'
         ? `it asks ${address} instead of the cluster's DNS, so it finds no other app by name`
         : `${value} leads out of the cluster, perhaps to production`;
-    const access = key === 'add-host' && { access: decideHostAccess(allowed, address) };
-    return [createFinding(workload, { kind: 'parameter', field, problem, fix: patch({ remove: [field] }), ...access })];
+    return [
+      createFinding(workload, {
+        kind: 'parameter',
+        field,
+        problem,
+        fix: patch({ remove: [field] }),
+        ...(access && { access }),
+      }),
+    ];
   });
 }
 

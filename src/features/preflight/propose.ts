@@ -1,6 +1,5 @@
 /** Turns findings into the configuration with which definitions run unchanged. */
 
-import { findBlockingPattern } from '#protocols/devcluster/blocked-names';
 import type { Json } from '#support/values/map-strings';
 import { valueAt } from '#support/values/value-at';
 import { secretPath } from '../../cluster/data/secret-store.ts';
@@ -192,29 +191,6 @@ function addAttributes(nodes: readonly NodeConfig[], findings: readonly Finding[
     const added = attributes.map(({ name, values }) => [name, values[i % values.length] ?? `${name}-${i + 1}`]);
     return { ...node, attributes: { ...node.attributes, ...Object.fromEntries(added) } };
   });
-}
-
-/**
- * Adds the host names that lead out of the cluster to `network.blocked`, unless `network.allowed` stops them.
- * @param isExample whether they are only written as comments
- */
-export function blockOutsideNames<T extends Proposal>(proposal: T, { network }: ClusterConfig, isExample: boolean): T {
-  const blocked = proposal.unsolved.map((finding) => {
-    const host = findUnservedHost(finding);
-    if (host === undefined || finding.access === 'refused' || host.endsWith(`.${network.domain}`)) return undefined;
-    if (findBlockingPattern(host, network.blocked ?? []) !== undefined) return undefined;
-    const problem = `${host} is listed under network.blocked, since it may lead to production`;
-    const entry = { ...finding, problem, fix: setting(['network', 'blocked'], [host]), isExample };
-    return isValidFix(entry) ? entry : undefined;
-  });
-  return {
-    ...proposal,
-    solved: [...proposal.solved, ...blocked.filter((entry) => entry !== undefined)],
-    unsolved: proposal.unsolved.map((each, i) => ({
-      ...each,
-      problem: (!isExample && blocked[i]?.problem) || each.problem,
-    })),
-  };
 }
 
 /** Returns the host of a finding whose fix is an alias that only the user can complete. */

@@ -1,6 +1,5 @@
 import type { PodDefinition } from '#protocols/marathon/pods';
 import type { AppDefinition } from '#protocols/marathon/types';
-import type { BlockingGap } from '../../cluster/dns/blocking-gap.ts';
 import type { HostAccess } from '../../config/host-access.ts';
 import type { ClusterConfig, Patch } from '../../config/types.ts';
 import type { ClusterPlan } from '../../topology/types.ts';
@@ -23,18 +22,11 @@ export interface ParsedDefinition {
 /** The cluster that the definitions are checked against. */
 export interface LocalCluster {
   config: ClusterConfig;
-  /** `init` has no plan, since the cluster doesn't exist yet. */
+  /** `init` has no plan, since the cluster doesn't exist yet. Its `config` has the list that the cluster will get. */
   plan?: ClusterPlan | undefined;
   /** Whether the cluster runs as root. */
   isRoot?: boolean;
-  /** It is set if the cluster has `network.blocked`, but the setting has no effect. */
-  blockingGap?: BlockingGap | undefined;
-  /** The names in the host machine's `/etc/hosts`, if tasks are local processes and the cluster blocks any name. */
-  machineHosts?: ReadonlySet<string> | undefined;
 }
-
-/** What a running cluster does with a host that `network.blocked` lists. A gap is why the host resolves all the same. */
-type Blocking = { type: 'blocked' } | { type: 'cluster-gap' } | { type: 'app-gap'; reason: string };
 
 /** Things that definitions need on the host machine. The same type lists those that are missing. */
 export interface Prerequisites {
@@ -77,8 +69,6 @@ export interface Finding {
     | 'balancer'
     | 'upgrade'
     | 'host-access';
-  /** Whether the problem is the whole cluster's, so that starting the cluster warns of it too. */
-  isClusterWide?: boolean;
   /** Whether the problem can be new although its app is unchanged, as after a change of the shell's PATH. */
   mayBeNew?: boolean;
   /** Whether Marathon 1.11 is sure to have the problem, so that strict mode rejects the definition. */
@@ -93,8 +83,6 @@ export interface Finding {
   host?: string;
   /** What `network.allowed` means for an address that leads out of the cluster. A refused one gets no warning. */
   access?: HostAccess;
-  /** What `network.blocked` means for the host. `condenseBlockedHosts` turns these findings into fewer warnings. */
-  blocking?: Blocking;
   /** The project's app that this app needs, and that isn't deployed. */
   undeployedApp?: string;
   /** The other app that has the same virtual host. */

@@ -13,10 +13,9 @@ import { checkEntries, findEntryNeedingDocker, listEntryIds, readCatalogItem } f
 import type { OperationContext } from '../context.ts';
 import { checkShape } from '../definitions/check-shape.ts';
 import { allApps, type Definitions, listFolderApps, mapApps, omitApps } from '../definitions/definition.ts';
-import { describeFolderNeed } from '../definitions/folder-need.ts';
 import { folderOf, type LocalSettings, toLocalSettings } from '../definitions/local-settings.ts';
 import type { RenderedDefinitions } from '../definitions/render.ts';
-import { imagesOf } from '../definitions/shape.ts';
+import { describeFolderNeed, describeImageNeed } from '../definitions/runtime-needs.ts';
 import { addEntry, entryTimeoutSeconds } from '../deploy/add-entry.ts';
 import { deployDefinitions } from '../deploy/deploy.ts';
 import { deployTogether } from '../deploy/deploy-together.ts';
@@ -174,13 +173,8 @@ async function findNeeds(
   { catalog }: ClusterConfig,
   templates: readonly Definitions[],
 ): Promise<RuntimeNeeds> {
-  const docker = describeFirstImage(templates) ?? (await findEntryNeedingDocker(context, catalog));
+  const docker = describeImageNeed(templates) ?? (await findEntryNeedingDocker(context, catalog));
   return { docker, process: describeFolderNeed(templates) };
-}
-
-function describeFirstImage(definitions: readonly Definitions[]): string | undefined {
-  const app = definitions.flatMap(allApps).find(({ definition }) => imagesOf(definition).length > 0);
-  return app && `the image of ${app.id}`;
 }
 
 /** Returns a labelled file in which only some apps have their labels. */
@@ -265,10 +259,7 @@ export async function checkProject(
     await trackOrphans(context, destination, reading);
     return { settings, definitions };
   }
-  const found = await checkDefinitions(context, destination, definitions, {
-    project: outlines ?? definitions,
-    isAfterUp: true,
-  });
+  const found = await checkDefinitions(context, destination, definitions, { project: outlines ?? definitions });
   warnOfUnknownApps(context, settings, outlines ?? definitions);
   const ignoresEditsOf = definitions.flatMap(listFolderApps).filter((id) => (owners.get(id) ?? 'up') === 'up');
   const protectedIds = listEntryIds(settings.catalog, context.cwd);

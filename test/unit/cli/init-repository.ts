@@ -22,7 +22,12 @@ export async function createRepository(files: Files): Promise<string> {
 }
 
 export async function initIn(folder: string, args = ['--from', '.', '--build']) {
-  const environment = { XDG_STATE_HOME: join(folder, '../state'), NO_COLOR: '1', DB_PASSWORD: 'from-the-shell' };
+  const environment = {
+    XDG_STATE_HOME: join(folder, '../state'),
+    DOCKER_HOST: `unix://${join(folder, '../no-docker.sock')}`,
+    NO_COLOR: '1',
+    DB_PASSWORD: 'from-the-shell',
+  };
   const result = await runInProcess({ folder, environment }, ['init', ...args]);
   const text = await readFile(join(folder, 'devcluster.yml'), 'utf8').catch(() => '');
   return { ...result, text, config: (parse(text) ?? {}) as RawConfig };

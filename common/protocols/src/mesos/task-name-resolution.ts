@@ -10,9 +10,6 @@ export type TaskNameResolution =
   | { nameservers: readonly string[]; fallbackHosts?: string | undefined; isExclusive?: boolean }
   | { hostsFile: string };
 
-/** The file in an agent's `meta/names` that says whether its tasks get their private files: `open` or `refused`. */
-export const namesViewStateFile = 'view-state';
-
 export function readTaskNameResolution(env: Readonly<Record<string, string>>): TaskNameResolution | undefined {
   const { hostsFile, nameservers, fallbackHosts, blockedNames } = readServerSettings(env);
   return hostsFile

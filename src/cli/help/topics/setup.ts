@@ -23,10 +23,10 @@ export const setupTopics = {
       'Choose the settings with options': 'devcluster init -c notes --nodes 1 --no-samples',
       'Fit the cluster to the definitions in a folder': 'devcluster init --from marathon/',
       'Also set up builds from the Dockerfiles of this repository': 'devcluster init --from . --build',
-      'Also keep the apps away from production, which needs Docker': 'devcluster init --from . --build --isolate',
     },
     notes: [
       '--yes replaces an existing file. If you keep the file, `init --from` prints what to add to it.',
+      'Unless the project gets local processes, --from writes `network.allowed`, with the hosts of `fetch`.',
       '--build also finds templates and their variables. It builds nothing yet, since images are built when the ' +
         'apps are deployed. It proposes build steps and catalog entries as comments, which --accept-proposals ' +
         "activates and --yes doesn't.",

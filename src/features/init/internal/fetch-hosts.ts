@@ -1,10 +1,10 @@
 // Proposes the entries of `network.allowed` without which the definitions' `fetch` would be refused.
-import { isHostListed, parseAllowedHost } from '#protocols/devcluster/allowed-hosts';
+import { parseAllowedHost } from '#protocols/devcluster/allowed-hosts';
 import { isDcosName } from '#protocols/devcluster/extra-names';
 import { valueOr } from '#support/errors';
+import { createTaskNetwork, decideHostAccess, type TaskNetwork } from '../../../config/host-access.ts';
 import { readAllowedHosts } from '../../../config/isolation.ts';
 import type { ClusterConfig } from '../../../config/types.ts';
-import { localHost } from '../../preflight/addresses.ts';
 import { createFinding, setting } from '../../preflight/findings.ts';
 import { listDownloads } from '../../preflight/prerequisites.ts';
 import type { Finding, ParsedDefinition } from '../../preflight/types.ts';
@@ -21,12 +21,12 @@ const unknownHost = new RegExp(`\\*|__\\w+__|${hiddenValue}`);
  * it has no fix. No finding repeats a URI, which may have a password.
  */
 export function checkFetchHosts(workloads: readonly ParsedDefinition[], config: ClusterConfig): Finding[] {
-  const allowed = readAllowedHosts(config);
-  if (!allowed) return [];
+  const network = createTaskNetwork(config);
+  if (!network.allowed) return [];
   return workloads.flatMap((workload) =>
     listDownloads(workload).flatMap(({ uri, list: field }) => {
       const server = parseServer(uri);
-      if (server && (isInside(server.host, config) || isHostListed(allowed, server.host, server.port))) return [];
+      if (server && isReached(server, network)) return [];
       const entry = server && formatEntry(server);
       if (!entry) {
         const problem = "a URI's host isn't a full name or an IPv4 address, so its download may be refused";
@@ -46,7 +46,7 @@ export function addAllowedHosts(config: ClusterConfig, findings: readonly Findin
   return allowed ? withAllowedHosts(config, [...allowed, ...listAddedHosts(findings)]) : config;
 }
 
-export function withAllowedHosts(config: ClusterConfig, allowed: string[]): ClusterConfig {
+export function withAllowedHosts(config: ClusterConfig, allowed: readonly string[] | 'all'): ClusterConfig {
   return { ...config, network: { ...config.network, allowed } };
 }
 
@@ -77,10 +77,9 @@ function parseServer(uri: string): Server | undefined {
   return { host: url.hostname.toLowerCase().replace(/\.$/, ''), port: Number(url.port || defaultPort) };
 }
 
-function isInside(host: string, { network, nodes }: ClusterConfig): boolean {
-  const ownNames = [...Object.keys(network.aliases ?? {}), ...nodes.map(({ name }) => name)];
-  const isClusterName = host.endsWith(`.${network.domain}`) || isDcosName(host);
-  return isClusterName || localHost.test(host) || ownNames.some((name) => name.toLowerCase() === host);
+/** A name of DC/OS needs `platform: dcos` instead of an entry. */
+function isReached({ host, port }: Server, network: TaskNetwork): boolean {
+  return isDcosName(host) || ['local', 'listed'].includes(decideHostAccess(network, host, port));
 }
 
 /** A short name gets no entry, since the router only sees it with a search domain. */

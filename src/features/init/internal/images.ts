@@ -19,8 +19,6 @@ export interface ImageUse {
   image: string;
   /** The service's name according to the image, and according to the app. One that is unknown is empty. */
   names: [string, string];
-  /** The names of the variables that the definition sets. */
-  variables: string[];
 }
 
 export interface ImageMatch {
@@ -69,16 +67,12 @@ export function listImageUses({ path: file, apps }: Candidate): ImageUse[] {
       const image = member ? member.image?.id : isObject(docker) && (docker.image ?? '');
       if (typeof image !== 'string') return [];
       const container = member && String(member.name);
-      const variables = [definition.env, definition.environment, member?.environment]
-        .filter(isObject)
-        .flatMap(Object.keys);
       return [
         {
           file,
           app,
           container,
           image,
-          variables,
           names: [toName(parseImage(image).name), toName(container ?? basename(app))],
         },
       ];

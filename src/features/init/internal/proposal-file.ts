@@ -2,7 +2,7 @@
 
 import { groupBy } from '#support/values/group-by';
 import { nodeDefaults } from '../../../config/settings.ts';
-import type { Build, NodeConfig } from '../../../config/types.ts';
+import type { Build, ClusterConfig, NodeConfig } from '../../../config/types.ts';
 import { proposalMarker } from '../../builds/proposal-hint.ts';
 import { formatInline } from '../../preflight/findings.ts';
 import type { Proposal } from '../../preflight/propose.ts';
@@ -22,7 +22,7 @@ interface Entry {
 
 /** The top-level keys and the keys of `network`, in the order in which they are written. */
 const order = ['platform', 'loadBalancer', 'nodes', 'ports', 'components', 'secrets', 'catalog', 'network', 'patches'];
-const networkOrder = ['allowed', 'fixedPorts', 'dockerNetworks', 'blocked', 'aliases'];
+const networkOrder = ['allowed', 'fixedPorts', 'dockerNetworks', 'aliases'];
 
 export function formatApps(paths: readonly string[]): string[] {
   const line = `apps: ${formatInline(paths)}`;
@@ -72,16 +72,20 @@ export function formatVariables(variables: readonly ProposedVariable[]): string[
 }
 
 const emptyList: Entry = { parents: ['network'], lines: ['allowed: [] # the outside hosts that apps may reach'] };
+const openCluster: Entry = { parents: ['network'], lines: ['allowed: all # apps can reach production'] };
 
 /**
  * The lines of the proposed settings; none if the definitions need nothing.
- * @param startsIsolation whether `network.allowed` is written even without entries
+ * @param allowed is written as `network.allowed`, unless the findings add entries to that
  */
-export function formatProposal({ solved, unsolved, nodes }: Proposal, startsIsolation = false): string[] {
+export function formatProposal(
+  { solved, unsolved, nodes }: Proposal,
+  allowed?: ClusterConfig['network']['allowed'],
+): string[] {
   const findings = [...solved, ...unsolved.filter(({ isExample }) => isExample)];
   const entries = [
     ...(nodes ? [{ parents: [], lines: formatNodes(nodes.list, nodes.apps) }] : []),
-    ...(startsIsolation && listAddedHosts(solved).length === 0 ? [emptyList] : []),
+    ...(allowed && listAddedHosts(solved).length === 0 ? [allowed === 'all' ? openCluster : emptyList] : []),
     ...groupByFix(findings).flatMap(toEntry),
   ];
   // Entries are sorted by their top-level key, and then by their key within `network`.
@@ -119,7 +123,7 @@ function groupByFix(findings: readonly Finding[]): Finding[][] {
 }
 
 function toEntry(group: readonly Finding[]): Entry[] {
-  // A list's item, such as a blocked name, is active if any finding needs it.
+  // A list's item is active if any finding needs it.
   const activeItem = group.find(
     ({ fix, isExample }) => !isExample && fix?.type === 'setting' && Array.isArray(fix.value),
   );

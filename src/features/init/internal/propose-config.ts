@@ -14,7 +14,7 @@ import { readDefinitionFiles } from '../../definitions/files.ts';
 import { type DefinitionFile, parseDefinitionText } from '../../definitions/parse.ts';
 import { lacksId, patchDocument } from '../../definitions/patches.ts';
 import { renderDefinitions } from '../../definitions/render.ts';
-import { imagesOf } from '../../definitions/shape.ts';
+import { describeFolderNeed, describeImageNeed } from '../../definitions/runtime-needs.ts';
 import { shellVariableOf, type TemplateVariables } from '../../definitions/variables.ts';
 import { configuredValues, placeholderEndpoints } from '../../loading/cluster-values.ts';
 import { createFinding, patch } from '../../preflight/findings.ts';
@@ -23,6 +23,7 @@ import { type Proposal, proposeConfig } from '../../preflight/propose.ts';
 import type { Finding, ParsedDefinition } from '../../preflight/types.ts';
 import { parseDefinitions } from '../../preflight/workloads.ts';
 import type { SearchResult } from '../search-repository.ts';
+import { withExpectedList } from './choose-list.ts';
 import { listComposeServices } from './compose.ts';
 import { isSecret } from './defaults.ts';
 import { addAllowedHosts, checkFetchHosts, selectNeededEntries } from './fetch-hosts.ts';
@@ -37,22 +38,26 @@ export interface ConfigProposal extends Proposal {
   /** The paths of the files that define the apps. */
   files: string[];
   services: ServiceProposal[];
+  /** The `network.allowed` that the cluster will get, without the proposed entries. Local processes have none. */
+  allowed: ClusterConfig['network']['allowed'];
 }
 
 /**
- * Works out what a configuration lacks for the definitions that `deploy` reads from these files and folders. It only
- * reads files: it builds no image, and asks neither Docker nor a cluster.
+ * Works out what a configuration lacks for the definitions that `deploy` reads from these files and folders. It builds
+ * no image, and changes no cluster.
+ * @param isolate is the user's choice of `--isolate` or `--no-isolate`
  * @throws DevclusterError usage for files that can't be read, or that define no app
  */
 export async function proposeConfigForFiles(
   context: OperationContext,
   paths: readonly string[],
   config: ClusterConfig,
+  isolate?: boolean,
 ): Promise<ConfigProposal> {
   const files = await readDefinitionFiles(paths, hideSecrets(context, config.variables));
   // The Compose files only add warnings, so the call succeeds without them.
   const composeImages = await listRepository(context.cwd, ['.']).then(listComposeImages, fallBackTo([]));
-  return proposeForDefinitions(context, files, config, { findService: () => undefined, composeImages });
+  return proposeForDefinitions(context, files, config, isolate, { findService: () => undefined, composeImages });
 }
 
 function listComposeImages(repository: Repository): string[] {
@@ -64,6 +69,7 @@ export async function proposeConfigForSearch(
   context: OperationContext,
   search: SearchResult,
   config: ClusterConfig,
+  isolate?: boolean,
 ): Promise<ConfigProposal & { build: Build[] }> {
   const proposed = Object.fromEntries(search.variables.map(({ name, value }) => [name, value]));
   const variables = hideSecrets(context, config.variables, proposed);
@@ -98,7 +104,7 @@ export async function proposeConfigForSearch(
   const withWrittenId = (finding: Finding) => ({ ...finding, app: toWrittenId(finding.app) });
   const findService = ({ id }: ParsedDefinition) =>
     search.built[build.findIndex(({ app }) => app === toWrittenId(id))]?.service;
-  const proposal = await proposeForDefinitions(context, patched, config, {
+  const proposal = await proposeForDefinitions(context, patched, config, isolate, {
     findService,
     composeImages: listComposeImages(search.repository),
   });
@@ -131,10 +137,11 @@ function hideSecrets(
 async function proposeForDefinitions(
   context: OperationContext,
   files: readonly DefinitionFile[],
-  config: ClusterConfig,
+  configured: ClusterConfig,
+  isolate: boolean | undefined,
   compose: Pick<ServiceEvidence, 'findService' | 'composeImages'>,
 ): Promise<ConfigProposal> {
-  const definitions = await Promise.all(files.map((file) => renderOffline(context, file, config)));
+  const definitions = await Promise.all(files.map((file) => renderOffline(context, file, configured)));
   const apps = definitions.flatMap(allApps);
   const paths = files.map(({ path }) => path);
   if (apps.length === 0)
@@ -145,8 +152,12 @@ async function proposeForDefinitions(
   for (const { message, hint } of findSplitGroups(definitions))
     context.progress.warn(`${message}, ${adaptCommands('so `devcluster up` refuses them.')}\n  ${hint}`);
   const needed = listPrerequisites(parseDefinitions(definitions).workloads);
-  const hasImages = apps.some(({ definition }) => imagesOf(definition).length > 0);
-  const needsDocker = config.runtime === 'docker' || isIsolated(config) || hasImages;
+  const templates = files.map(({ path, document }) =>
+    toDefinitions(path, patchDocument(document, configured.patches ?? [])),
+  );
+  const needs = { docker: describeImageNeed(templates), process: describeFolderNeed(templates) };
+  const config = await withExpectedList(context, configured, needs, isolate);
+  const needsDocker = config.runtime === 'docker' || isIsolated(config) || needs.docker !== undefined;
   const missing = { ...needed, files: new Set([...needed.files].filter((path) => needsDocker || !existsSync(path))) };
   const withoutWarnings = { ...context, progress: noProgress };
   const masked = await Promise.all(files.map((file) => renderOffline(withoutWarnings, hideShellValues(file), config)));
@@ -161,7 +172,15 @@ async function proposeForDefinitions(
   for (const warning of services.flatMap(({ warnings }) => warnings)) context.progress.warn(warning);
   const solved = [...proposal.solved, ...selectNeededEntries(downloads, proposal.solved)];
   const unsolved = [...proposal.unsolved, ...downloads.filter(({ fix }) => !fix)];
-  return { ...proposal, solved, unsolved, services, appCount: apps.length, files: paths };
+  return {
+    ...proposal,
+    solved,
+    unsolved,
+    services,
+    allowed: config.network.allowed,
+    appCount: apps.length,
+    files: paths,
+  };
 }
 
 const shellPlaceholder = /\{\{+ *env\.[^{}]*\}\}+/g;

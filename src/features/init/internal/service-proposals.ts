@@ -127,12 +127,9 @@ function proposeService(needs: readonly ServiceNeed[], evidence: ServiceEvidence
     const aliases = own
       .filter(canBeAlias)
       .map((need) => create(need.field, setting(['network', 'aliases', need.host!], kind.isOwn ? host : kind.name)));
-    const blocked = own
-      .filter((need) => need.isOpaque && canBeAlias(need) && isOutsideName(need.host!, evidence.config))
-      .map((need) => create(need.field, setting(['network', 'blocked'], [need.host!])));
     return [
       ...(kind.isOwn ? [] : [create('id', setting(['catalog'], [entry]))]),
-      ...[...aliases, ...blocked].filter(isValidFix),
+      ...aliases.filter(isValidFix),
       ...(values.some(Boolean) ? [create('id', patch({ set: Object.assign({}, ...values) }))] : []),
     ];
   });

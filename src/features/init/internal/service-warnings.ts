@@ -20,7 +20,7 @@ export function describeOpaqueValues(needs: readonly ServiceNeed[], connection: 
   const lines = needs
     .filter(({ isOpaque }) => isOpaque)
     .map(({ workload, field }) => `- { app: ${workload.id}, set: { ${JSON.stringify(field)}: "VALUE" } }`);
-  const heading = `These values have an unknown form, so they get no patch and may still reach production. Under \`patches\`, write each VALUE with ${parts.filter(Boolean).join(', ')}:`;
+  const heading = `These values have an unknown form, so they get no patch and may still name production's server. Under \`patches\`, write each VALUE with ${parts.filter(Boolean).join(', ')}:`;
   return formatWarning(heading, lines);
 }
 

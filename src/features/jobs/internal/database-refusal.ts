@@ -5,20 +5,23 @@ import { type HostAccess, isolationRemedy } from '../../../config/host-access.ts
 import type { DatabaseUse } from './database-uses.ts';
 
 export interface OutsideDatabase extends DatabaseUse {
-  /** Says why the job could reach the host. */
-  reason: string;
-  /** Whether `network.blocked` would keep this job from the host. */
-  isBlockable: boolean;
-  access: HostAccess;
+  access: Exclude<HostAccess, 'local' | 'refused'>;
+  /** Whether the name would lead into the cluster if the job resolved it through the embedded Mesos-DNS. */
+  isUsuallyLocal: boolean;
 }
 
-const isolatedReasons: Partial<Record<HostAccess, string>> = {
+const reasons: Record<OutsideDatabase['access'], string> = {
+  open: 'which is outside the cluster',
   listed: 'which network.allowed opens',
   'by-address': 'which may resolve to an address in network.allowed',
+  'by-name': 'which may have the same address as a name in network.allowed',
 };
 
-export function describeOutsideDatabase({ name, host, isSecret, reason, access }: OutsideDatabase): string {
-  return `${name} names ${isSecret ? 'a secret host' : host}, ${isolatedReasons[access] ?? reason}`;
+export function describeOutsideDatabase({ name, host, isSecret, access, isUsuallyLocal }: OutsideDatabase): string {
+  const reason = isUsuallyLocal
+    ? "which may resolve outside, since the job doesn't ask the embedded Mesos-DNS for it"
+    : reasons[access];
+  return `${name} names ${isSecret ? 'a secret host' : host}, ${reason}`;
 }
 
 /** The word itself is left out: since nothing says what it is, it could be a secret that isn't declared as one. */
@@ -77,9 +80,6 @@ function listRemedies(app: string, databases: readonly OutsideDatabase[]): strin
     ...listNames('option').map((name) => `Change ${name} in the job's variables or the app's Docker parameters.`),
     ...listNames('file').map((name) => `Change the secret that is mounted as ${name}.`),
     ...(variables.length > 0 ? patch : []),
-    ...(databases.every(({ isBlockable }) => isBlockable)
-      ? ["If the job doesn't need a host, add it to `network.blocked` and update the cluster."]
-      : []),
     databases.some(({ access }) => access === 'open')
       ? isolationRemedy
       : 'If no app needs a host, remove its entry from `network.allowed` and update the cluster.',

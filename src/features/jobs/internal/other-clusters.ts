@@ -13,7 +13,6 @@ import type { OperationContext } from '../../context.ts';
 import type { ParsedDefinition } from '../../preflight/types.ts';
 import type { ClusterDestination } from '../../targets/destination.ts';
 import type { JobText } from './database-uses.ts';
-import { parseResolverFiles } from './host-reach.ts';
 import { listConnections } from './other-clusters/connections.ts';
 import { canListenAt, findEntryAt, guessEntries, listRunningEntries } from './other-clusters/entry-endpoints.ts';
 import {
@@ -23,6 +22,7 @@ import {
   type ResolvedConnection,
 } from './other-clusters/foreign-entries.ts';
 import { resolveHost } from './other-clusters/resolve-host.ts';
+import { parseResolverFiles } from './resolver-files.ts';
 import { listHostEntries } from './workload-texts.ts';
 
 interface Container {

@@ -1,6 +1,7 @@
 // The preflight check finds what keeps production definitions from working on the local cluster, before they are
 // deployed. Each check is a pure function whose findings become warnings. To add one, list it in `runPreflight`.
 
+import { createTaskNetwork } from '../../../config/host-access.ts';
 import { checkAddresses } from '../addresses.ts';
 import { checkOverlappingUpgrade } from '../overlapping-upgrades.ts';
 import {
@@ -14,7 +15,6 @@ import {
 import { checkStallingDefinition } from '../stalling-upgrades.ts';
 import type { Finding, LocalCluster, ParsedDefinition, Prerequisites } from '../types.ts';
 import { checkUpstreamDns } from '../upstream-dns.ts';
-import { selectAllowedHosts } from './allowed.ts';
 import { checkConfinedPorts, checkConstraints, checkPatterns } from './constraints.ts';
 import { checkHealthCheckPorts } from './health-check-ports.ts';
 import { checkHostPorts } from './host-ports.ts';
@@ -44,6 +44,7 @@ export function runPreflight({ workloads, cluster, missing, peers }: PreflightIn
   const vips = listVips(all);
   const hasEmbeddedAgents = usesEmbedded(cluster, 'mesos-agent');
   const nodeAddresses = (cluster.plan?.nodes ?? []).map(({ allocation }) => allocation.address);
+  const network = createTaskNetwork(cluster.config, cluster.plan);
   return [
     ...workloads.flatMap(checkPlaceholders),
     ...activeWorkloads.flatMap(checkUnexpandedVariables),
@@ -60,9 +61,7 @@ export function runPreflight({ workloads, cluster, missing, peers }: PreflightIn
       : activeWorkloads.flatMap((workload) => checkNodeJsCommands(workload))),
     ...activeWorkloads.flatMap(checkLogDriver),
     ...activeWorkloads.flatMap(checkHealthCheckPorts),
-    ...activeWorkloads.flatMap((workload) =>
-      checkResolverParameters(workload, nodeAddresses, selectAllowedHosts(cluster)),
-    ),
+    ...activeWorkloads.flatMap((workload) => checkResolverParameters(workload, nodeAddresses, network)),
     ...checkBalancer(workloads, all, cluster),
     ...checkVips(workloads, vips, cluster),
     ...(usesEmbedded(cluster, 'mesos-dns')

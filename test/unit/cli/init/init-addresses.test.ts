@@ -55,16 +55,18 @@ it.for([
   'jdbc:mysql://db.example.com/shop;password=hunter2',
   'jdbc:mysql:replication://db.example.com/shop',
   '["db.example.com:3306"]',
-])('gives %s an alias and no patch, and leaves it blocked and open', async (value) => {
+])('gives %s an alias and no patch, and leaves it open', async (value) => {
   const { config, text, stderr } = await accept({ MYSQL_DSN: value });
   expect(config.patches).toBeUndefined();
-  expect(config.network).toEqual({ aliases: { 'db.example.com': 'mysql' }, blocked: ['db.example.com'] });
-  expect(stderr).toMatch(/may still reach production.*\s+- \{ app: \/web, set: \{ "env.MYSQL_DSN": "VALUE"/);
+  expect(config.network).toEqual({ aliases: { 'db.example.com': 'mysql' }, allowed: [] });
+  expect(stderr).toMatch(/may still name production's server.*\s+- \{ app: \/web, set: \{ "env.MYSQL_DSN": "VALUE"/);
   expect(text + stderr).not.toContain('hunter2');
 });
 
-it('keeps the finding of an IP address in a value of unknown form', async () => {
-  expect((await accept({ MYSQL_DSN: 'bob@tcp(10.1.2.3:3306)/shop' })).stderr).toContain('10.1.2.3 leads out');
+it('keeps the finding of an IP address in a value of unknown form, if the cluster is open', async () => {
+  const files = { 'web.json': app('/web', undefined, { env: { MYSQL_DSN: 'bob@tcp(10.1.2.3:3306)/shop' } }) };
+  const { stderr } = await init(files, '--from', '.', '--accept-proposals', '--no-isolate');
+  expect(stderr).toContain('10.1.2.3 leads out');
 });
 
 it('shows the version of a server, and how to choose another', async () => {
@@ -156,9 +158,4 @@ it('proposes only one of MySQL and MariaDB for a host', async () => {
   expect((await accept(env)).config.catalog).toEqual(['mariadb']);
   expect((await acceptWithCompose('mysql', env)).config.catalog).toEqual(['mysql']);
   expect((await acceptWithCompose('mariadb', { MYSQL_HOST: 'db.example.com' })).config.catalog).toEqual(['mariadb']);
-});
-
-it('blocks the host of a value of unknown form also without --build', async () => {
-  const files = { 'web.json': app('/web', undefined, { env: { DB_DSN: 'u@tcp(db.example.com:3306)/shop' } }) };
-  expect((await init(files, '--from', '.', '--accept-proposals')).config.network?.blocked).toEqual(['db.example.com']);
 });

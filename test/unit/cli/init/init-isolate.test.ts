@@ -1,7 +1,7 @@
 // What `init --from` writes into `network.allowed`, and what it then warns of.
 import { expect, it } from 'vitest';
 import { exitCodes } from '#support/errors';
-import { app, dockerfile, type Files, init } from '../init-repository.ts';
+import { app, type Files, init } from '../init-repository.ts';
 
 const isolate = (files: Files, ...args: string[]) => init(files, '--from', 'web.json', '--isolate', ...args);
 const fetching = (uris: string[], fields: object = {}) => ({
@@ -12,10 +12,19 @@ it('writes an empty list if nothing is fetched', async () => {
   expect((await isolate(fetching([]))).config.network).toEqual({ allowed: [] });
 });
 
-it('only mentions the option if it is left out', async () => {
-  const { config, text } = await init(fetching(['https://example.org/a.tgz']), '--from', 'web.json');
-  expect(config.network).toBeUndefined();
-  expect(text).toMatch(/^#.*--isolate/m);
+const plain = { id: '/web', cmd: 'serve' };
+
+it.for<[object, string[], unknown]>([
+  [app('/web'), [], []],
+  [app('/web'), ['--runtime', 'process'], undefined],
+  [app('/web'), ['--no-isolate'], 'all'],
+  [plain, [], undefined],
+  [plain, ['--runtime', 'docker'], []],
+  [plain, ['--isolate'], []],
+])('for %j with %j, while Docker is stopped, network.allowed is %j', async ([web, args, allowed]) => {
+  const { code, config, stderr } = await init({ 'web.json': web }, '--from', 'web.json', ...args);
+  expect([code, config.network?.allowed]).toEqual([0, allowed]);
+  expect(stderr.includes('Not isolated')).toBe(allowed === undefined);
 });
 
 it('lists each host of fetch once, with its port and without its login', async () => {
@@ -62,23 +71,25 @@ it.for([
   expect(stdout + stderr).not.toMatch(/hunter2|from-the-shell/);
 });
 
-const withOutsideHosts = {
-  ...fetching(['https://files.example.org/a'], {
-    env: { FILES: 'https://files.example.org', PAY: 'https://pay.example.com', CACHE: 'http://10.4.0.7' },
-  }),
-  Dockerfile: dockerfile('ENV MAIL_HOST=mail.example.com'),
-};
-
-it('warns only of the outside hosts that it has listed', async () => {
-  const { config, stdout, stderr } = await isolate(withOutsideHosts, '--build', '--json');
+it('warns only of the outside hosts that it has listed, and blocks none', async () => {
+  const env = { FILES: 'https://files.example.org', PAY: 'https://pay.example.com', CACHE: 'redis://10.4.0.7:6379' };
+  const { config, stdout, stderr } = await isolate(
+    fetching(['https://files.example.org/a'], { env }),
+    '--build',
+    '--json',
+  );
   expect(JSON.parse(stdout).findings).toMatchObject([{ field: 'env.FILES' }]);
-  expect(config.network?.blocked).toEqual(['files.example.org']);
-  expect(stderr).not.toMatch(/pay\.example|10\.4\.0\.7|mail\.example/);
+  expect(config.network).toEqual({ allowed: ['files.example.org:443'] });
+  expect(stderr).not.toMatch(/pay\.example|10\.4\.0\.7/);
 });
 
-it("names network.allowed as a remedy for a Dockerfile's hosts without the option", async () => {
-  const { stderr } = await init(withOutsideHosts);
-  expect(stderr).toMatch(/- mail\.example\.com\n.*network\.allowed/);
+it.for([
+  ['name: shop', [], /allowed:\n +- "example.org:443"/],
+  ['network: {allowed: all}', [], /has all that these definitions need/],
+  ['network: {allowed: []}', ['--no-isolate'], /allowed: all/],
+] as const)('judges a file with %s and the options %j by the list that it will get', async ([text, args, advice]) => {
+  const files = { ...fetching(['https://example.org/a']), 'devcluster.yml': `apps: [web.json]\n${text}` };
+  expect((await init(files, '--from', 'web.json', ...args)).stderr).toMatch(advice);
 });
 
 it.for([
@@ -90,6 +101,9 @@ it.for([
   expect(result).toMatchObject({ text, stderr: expect.stringMatching(addition), code: exitCodes.conflict });
 });
 
-it.for([[['--isolate']], [['--isolate', '--from', '.', '--runtime', 'process']]])('rejects %j', async ([args]) => {
-  expect(await init(fetching([]), ...args!)).toMatchObject({ code: exitCodes.usage, text: '' });
-});
+it.for([[['--isolate']], [['--no-isolate']], [['--isolate', '--from', '.', '--runtime', 'process']]])(
+  'rejects %j',
+  async ([args]) => {
+    expect(await init(fetching([]), ...args!)).toMatchObject({ code: exitCodes.usage, text: '' });
+  },
+);

@@ -55,31 +55,6 @@ it("lists Compose's platform, keys and secrets, and copies none", async () => {
   );
 });
 
-it("names the outside hosts in ENV that reach the task and aren't blocked", async () => {
-  const { stderr } = await init({
-    'web.json': app('/web', 'r.io/web', { env: { REPLACED: '', SMTP_HOST: 'mail.example.com' } }),
-    Dockerfile: `FROM base AS common
-      ARG DOMAIN=example.com
-      ENV DB_URL postgres://ann:hidden@db.$DOMAIN/shop
-      FROM base AS compiler
-      ENV MIRROR=https://mirror.example.com
-      FROM common
-      ENV REPLACED=http://old.example.com MAIL_HOST=mail.example.com API_HOST=192.0.2.1
-      ENV SELF=http://localhost:80 PEER=http://api.marathon.mesos
-      COPY . /`,
-  });
-  expect(stderr).toContain(`may be production's:
-  Dockerfile: DB_URL: db.example.com
-  Dockerfile: API_HOST: 192.0.2.1
-  To block them, add under \`network.blocked\`:
-    - db.example.com
-  An IP address can't be blocked, so replace it under \`patches\`:
-    - {app: /web, set: {env.API_HOST: VALUE}}
-  In Docker, \`network.allowed\` stops all hosts that you don't list.
-2. `);
-  expect(stderr).not.toContain('hidden');
-});
-
 it('has one item for all hosts that need an alias', async () => {
   const { stderr } = await init({ 'web.json': { id: '/web', cmd: 'serve http://a.example.com http://b.example.com' } });
   expect(stderr).toMatch(/1 item is still open:\n1\. .*a\.example.*\n.*b\.example.*\n {2}For each host .*\n$/);

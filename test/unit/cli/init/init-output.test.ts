@@ -8,8 +8,6 @@ import { app, dockerfile, type Files, init } from '../init-repository.ts';
 
 const lines = (...all: string[]) => `${all.join('\n')}\n`;
 
-const ownFilesNote = "Hosts in an app's own files aren't blocked; add them to `network.blocked`.";
-
 const shop = {
   'web.json': app('/web', 'r.io/web', {
     cpus: '${CPUS}',
@@ -55,9 +53,7 @@ describe('proposals', () => {
         '        env.PG_PASSWORD: devcluster',
         '  Its image has version 17.9. For another, add the option under `catalog`: { entry: postgres, options: { version: "TAG" } }.',
         "A patch removes uris[file:///etc/login.tgz], which nodes can't fetch.",
-        'devcluster.yml has commented examples for the items below. Uncomment and complete them.',
-        ownFilesNote,
-        'warning: 6 items are still open:',
+        'warning: 4 items are still open:',
         '1. these values are guesses; check them under `variables`:',
         '  MEM: 128',
         "2. these Dockerfiles copy files that don't exist yet; under `build`, `before` can name the command that makes them:",
@@ -66,11 +62,10 @@ describe('proposals', () => {
         '3. The proposals are comments in devcluster.yml. Uncomment them, or add --accept-proposals --yes to the same command, which overwrites the file and your edits.',
         '4. these proposals run a script; read it, then uncomment `before` in devcluster.yml:',
         '  a build step for /job',
-        '5. web.json: /web: env.PG_HOST: db.example.com is listed under network.blocked, since it may lead to production',
       ),
     );
     expect(stdout).toBe(
-      'Wrote devcluster.yml for 2 apps. Set TOKEN, DB, KEY for the secrets, check the 6 open items, then run: devcluster up\n',
+      'Wrote devcluster.yml for 2 apps. Set TOKEN, DB, KEY for the secrets, check the 4 open items, then run: devcluster up\n',
     );
     expect(text).toContain(
       lines(
@@ -93,11 +88,14 @@ describe('proposals', () => {
     const { stdout, stderr, config } = await init(shop, '--from', '.', '--build', '--accept-proposals', '--json');
     expect(JSON.parse(stdout)).toMatchObject({
       runtime: 'docker',
-      findings: [{ field: 'cmd' }],
+      findings: [],
       proposals: [{ active: false }, { active: true }, { active: true }],
     });
     expect(stderr).not.toContain('The proposals are comments');
-    expect(config).toMatchObject({ runtime: 'docker', network: { blocked: ['db.example.com', 'api.example.com'] } });
+    expect(config).toMatchObject({
+      runtime: 'docker',
+      network: { allowed: [], aliases: { 'db.example.com': 'postgres' } },
+    });
     expect(config.secrets).toEqual({ key: { env: 'KEY' } });
   });
 });
@@ -108,7 +106,7 @@ describe('a folder that has a devcluster.yml', () => {
     const { stderr } = await init({ ...shop, 'devcluster.yml': existing });
     expect(stderr).toContain('it has already:\n\napps: [web.json]\n\nbuild:\n  - app: /web\n    context: web\n#  ');
     expect(stderr).toContain('variables:\n  CPUS: 0.5 # from .env\n  TOKEN: ');
-    expect(stderr).toContain('warning: web.json: /web: cmd: api.example.com is listed under network.blocked');
+    expect(stderr).toContain("warning: these Dockerfiles copy files that don't exist yet");
   });
 
   it('is told that the file lacks nothing', async () => {
@@ -150,7 +148,7 @@ describe('the warnings about images', () => {
   it("are left out if all images that could be the repository's own are built", async () => {
     const files = { 'all.json': apps, 'a/Dockerfile': dockerfile('COPY . /'), 'Dockerfile.j2': 'FROM {{ base }}' };
     expect((await init(files)).stderr).toBe(
-      lines('Definitions:', '  all.json', 'Images:', '  /a is built from a/Dockerfile', ownFilesNote),
+      lines('Definitions:', '  all.json', 'Images:', '  /a is built from a/Dockerfile'),
     );
   });
 });
@@ -165,14 +163,13 @@ describe('without --build', () => {
       stderr: lines(
         unbuilt,
         '  Dockerfile',
-        ownFilesNote,
         'warning: 1 item is still open:',
         '1. these files have definitions too, and count only if you name them or add --build:',
         '  web-dev.json: a variant of web.json',
       ),
       stdout: 'Wrote devcluster.yml for 1 app. Check the open item, then run: devcluster up\n',
       text: expect.stringMatching(
-        /\nversion: 1\nname: shop\n# worktrees: .*\napps: \[web\.json\]\n# strict: .*\n# .*--isolate.*\nsamples: false\n$/,
+        /\nversion: 1\nname: shop\n# worktrees: .*\napps: \[web\.json\]\n# strict: .*\nsamples: false\n\nnetwork:\n {2}allowed: \[\] .*\n$/,
       ),
     });
   });
@@ -182,7 +179,7 @@ describe('without --build', () => {
     const files: Files = Object.fromEntries(paths.map((path) => [path, dockerfile()]));
     const { stderr } = await init({ ...files, 'm/web.json': app('/web') }, '--from', '.');
     const listed = paths.slice(0, 30).map((path) => `  ${path}`);
-    expect(stderr).toBe(lines('Definitions:', '  m/web.json', unbuilt, ...listed, '  and 2 more', ownFilesNote));
+    expect(stderr).toBe(lines('Definitions:', '  m/web.json', unbuilt, ...listed, '  and 2 more'));
   });
 });
 
@@ -208,10 +205,10 @@ describe('the file', () => {
   });
 
   it("isn't written if the fixes together exceed one of its limits", async () => {
-    const hosts = Array.from({ length: 1001 }, (_, i) => `h${i}.example.com:1`);
-    expect(await init({ 'web.json': { id: '/web', cmd: hosts.join(' ') } })).toMatchObject({
+    const fetch = Array.from({ length: 1001 }, (_, i) => ({ uri: `https://h${i}.example.com/a` }));
+    expect(await init({ 'web.json': app('/web', undefined, { fetch }) })).toMatchObject({
       code: 2,
-      stderr: expect.stringContaining("can't load: network.blocked: has 1001 names; at most 1000 are allowed"),
+      stderr: expect.stringContaining("can't load: network.allowed: has 1001"),
       text: '',
     });
   });

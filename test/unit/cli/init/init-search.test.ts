@@ -526,17 +526,17 @@ describe('outside names', () => {
     },
   };
 
-  it('are blocked with --build', async () => {
-    const { config, stderr } = await init(files);
-    expect(config.network?.blocked).toEqual(['db.example.com', 'api.example.com']);
-    expect(stderr).toContain('db.example.com is listed under network.blocked');
-    expect(stderr).toContain('10.1.2.3 leads out of the cluster');
+  it('are open items for local processes', async () => {
+    const { config, stderr } = await init(files, '--from', '.');
+    expect(config.network).toEqual({ aliases: { 'web.service.consul': '/web' } });
+    for (const host of ['db.example.com', 'api.example.com', '10.1.2.3'])
+      expect(stderr).toContain(`${host} leads out of the cluster`);
   });
 
-  it('are a commented example without it', async () => {
-    const { config, text } = await init(files, '--from', '.');
-    expect(config.network).toEqual({ aliases: { 'web.service.consul': '/web' } });
-    expect(text).toContain('#   blocked:\n#     - db.example.com');
+  it('are left to the list in Docker', async () => {
+    const { config, stderr } = await init(files, '--from', '.', '--runtime', 'docker');
+    expect(config.network).toEqual({ allowed: [], aliases: { 'web.service.consul': '/web' } });
+    expect(stderr).not.toContain('leads out of the cluster');
   });
 });
 
@@ -548,7 +548,7 @@ describe('without --build', () => {
       'm/worker.json': app('/worker'),
     };
     const { config, stderr } = await init({ ...files, Dockerfile: dockerfile() }, '--from', 'm');
-    expect(config).toEqual({ version: 1, name: 'shop', apps: ['m'], samples: false });
+    expect(config).toEqual({ version: 1, name: 'shop', apps: ['m'], samples: false, network: { allowed: [] } });
     expect(stderr).toContain(
       'm/worker.json: it defines other apps\n  m/marathon-dev.json: a variant of m/marathon.json',
     );

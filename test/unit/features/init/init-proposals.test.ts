@@ -159,19 +159,19 @@ describe('an app that expects a server', () => {
     expect(stderr).toContain('compose.yml: a Compose file that is invalid');
   });
 
-  it('gets an alias for a name in its command, which stays blocked, and the entry takes that port', async () => {
+  it('gets an alias for a name in its command, and the entry takes that port', async () => {
     const { config, stderr } = await accept(web({}, { cmd: 'serve --db postgres://db.example.com:6432/app' }));
     expect(config).toMatchObject({
       catalog: [{ entry: 'postgres', options: { port: 6432 } }],
-      network: { blocked: ['db.example.com'], aliases: { 'db.example.com': 'postgres' } },
+      network: { aliases: { 'db.example.com': 'postgres' } },
     });
     expect(stderr).toContain('/web must log in as postgres');
   });
 
-  it('gets an alias for a host that an option names, and the name is blocked', async () => {
+  it('gets an alias for a host that an option names', async () => {
     const { config } = await accept(web({}, { cmd: 'serve --redis-host a.example.com --db-host=b.example.com' }));
     expect(config.network).toEqual({
-      blocked: ['a.example.com', 'b.example.com'],
+      allowed: [],
       aliases: { 'a.example.com': 'redis' },
     });
   });
@@ -240,7 +240,7 @@ describe('consent', () => {
   };
 
   it("isn't given by --yes, so proposals are only printed and written as comments", async () => {
-    const { config, stdout, stderr } = await init(files, ...search, '--yes', '--json');
+    const { config, stdout, stderr } = await init(files, ...search, '--yes', '--json', '--no-isolate');
     expect([config.catalog, config.patches, config.network?.aliases]).toEqual([undefined, undefined, undefined]);
     expect(config.build).toEqual([{ app: '/web', context: '.' }]);
     expect(stderr).toMatch(/Proposed: a build step for \/web\n {2}before: .*mvn/);
@@ -253,7 +253,7 @@ describe('consent', () => {
 
   it('is given by uncommenting them, which has the same result as the option', async () => {
     const [{ text }, accepted] = [await init(files), await accept(files)];
-    expect(parse(text.replace(/\n# (?!strict|worktrees|Apps can reach)/g, '\n'))).toEqual(accepted.config);
+    expect(parse(text.replace(/\n# (?!strict|worktrees)/g, '\n'))).toEqual(accepted.config);
     expect(accepted.config.build?.[0]?.before).toContain('mvn');
   });
 

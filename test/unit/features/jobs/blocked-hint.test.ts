@@ -4,7 +4,11 @@ import { fetchBlockedHint } from '../../../../src/features/jobs/blocked-hint.ts'
 import { startStubServer } from '../../../support/stub-server.ts';
 
 it.each([
-  ['names a blocked host that a failed job has looked up', '1', expect.stringMatching(/^db\.test is blocked[^\n]*$/)],
+  [
+    'names a blocked host that a failed job has looked up',
+    '1',
+    expect.stringMatching(/^db\.test is blocked.*`network\.allowed`.*$/),
+  ],
   ['ignores the look-ups from before the job', '3', undefined],
 ])('%s', async (_, startedAt, hint) => {
   const json = ['db.test', 'other.test'].map((name) => ({ name, pattern: '*.test', firstAt: '2', lastAt: '2' }));

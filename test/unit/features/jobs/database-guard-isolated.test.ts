@@ -7,7 +7,7 @@ import { startStubNameserver } from '../../../support/stub-nameserver.ts';
 import { createRecordingContext } from '../recorded-progress.ts';
 
 interface Case {
-  /** The list in force. The configuration always has an empty one. */
+  /** The list in force. The configuration always has an empty one, and blocks the default host. */
   allowed?: string[];
   host?: string;
   /** The address that Mesos-DNS gives. Without it, the look-up fails. */
@@ -21,7 +21,13 @@ async function guardJob({ allowed, host = 'db.example.com', address, parameter }
     { allocation: {}, units: [{ services: [{ component: 'mesos-dns', engine: 'embedded', files: [], env: {} }] }] },
   ];
   const plan = { runtime: 'docker', domain: 'mesos', nodes, endpoints, ...(allowed && { router: { allowed } }) };
-  const record = { plan, config: applyDefaults({ network: { allowed: [] } }, 'shop') };
+  const record = {
+    plan,
+    config: applyDefaults(
+      { network: { allowed: [], blocked: ['db.example.com'], aliases: { 'alias.example.com': '/db' } } },
+      'shop',
+    ),
+  };
   const destination = { name: 'shop', cluster: { plan, record } } as unknown as ClusterDestination;
   const container = { type: 'DOCKER', docker: { image: 'web', parameters: parameter ? [parameter] : [] } };
   const app = { id: '/web', container, env: { DB: `postgres://${host}/shop`, DB_DATABASE: 'shop.fr' } };
@@ -36,11 +42,13 @@ const addHost = (address: string) => ({ key: 'add-host', value: `db.example.com:
 
 it.for<Case>([
   { allowed: [] },
+  { allowed: [], host: '10.4.0.7' },
+  { host: 'alias.example.com' },
   { allowed: ['api.example.com'] },
   { allowed: subnet, host: '10.5.0.7' },
   { allowed: subnet, address: placeholder },
   { allowed: subnet, parameter: addHost('10.5.0.7') },
-])('accepts a job whose database the router refuses: %j', async (each) => {
+])('accepts a job whose database is an alias, or refused by the router: %j', async (each) => {
   await expect(guardJob(each)).resolves.toBeDefined();
 });
 
@@ -54,6 +62,10 @@ it.for<Case>([
   { allowed: subnet, address: placeholder, parameter: { key: 'dns', value: '10.4.0.53' } },
   { allowed: subnet, address: placeholder, parameter: addHost('10.4.0.7') },
   { allowed: ['db.example.com'], parameter: addHost('10.5.0.7') },
+  { allowed: ['api.example.com'], host: '10.4.0.7' },
+  { allowed: ['api.example.com'], parameter: addHost('10.4.0.7') },
+  { allowed: ['api.example.com'], parameter: { key: 'dns', value: '10.4.0.53' } },
+  { host: 'alias.example.com', parameter: { key: 'dns', value: '10.4.0.53' } },
 ])('refuses a job that may reach its database, and names network.allowed: %j', async (each) => {
   const hint = expect.stringContaining('`network.allowed`');
   await expect(guardJob(each)).rejects.toMatchObject({ code: 'OUTSIDE_DATABASE', hint });

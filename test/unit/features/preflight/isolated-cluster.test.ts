@@ -10,7 +10,7 @@ import { app, bridged } from './check.ts';
 
 /** The configuration always has an empty list, so that only the plan tells what is in force. */
 async function listWarnings(definition: object, allowed: string[] | undefined): Promise<string[]> {
-  const config = applyDefaults({ loadBalancer: true, network: { allowed: [] } }, 'test');
+  const config = applyDefaults({ loadBalancer: true, network: { allowed: [], blocked: ['*.example.com'] } }, 'test');
   const plan = { runtime: 'docker', nodes: [], portForwarder: {}, ...(allowed && { router: { allowed } }) };
   const destination = buildDestination({
     marathon: { apps: async () => [], pods: async () => [] },
@@ -25,14 +25,15 @@ const byName = app({ env: { DB: 'postgres://db.example.com:5432' } });
 const byHostsFile = bridged({ parameters: [{ key: 'add-host', value: 'db:10.4.0.7' }] });
 
 it.for([byName, byHostsFile])("doesn't warn of an address that the router refuses: %j", async (definition) => {
-  expect(await listWarnings(definition, ['db.example.com:443'])).toEqual([]);
+  expect(await listWarnings(definition, ['10.5.0.7:443'])).toEqual([]);
 });
 
 it.for([
-  [byName, undefined, "stops all hosts that you don't list"],
+  [byName, undefined, 'lists, unless it is `all`'],
   [byName, ['*.example.com'], 'lists this host'],
   [byName, ['10.4.0.0/16'], 'opens this host if it resolves to a listed address'],
-  [byHostsFile, undefined, "stops all hosts that you don't list"],
+  [byHostsFile, undefined, 'lists, unless it is `all`'],
+  [byHostsFile, ['api.example.com'], 'opens this address if a listed name resolves to it'],
   [byHostsFile, ['10.4.0.0/16'], 'lists this host'],
 ] as const)('warns that %j leads out with the list %j', async ([definition, allowed, note]) => {
   expect(await listWarnings(definition, allowed && [...allowed])).toEqual([

@@ -1,6 +1,6 @@
-import { existsSync, readlinkSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, readlinkSync, rmSync, symlinkSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { namesViewStateFile, type TaskNameResolution } from '#protocols/mesos/task-name-resolution';
+import type { TaskNameResolution } from '#protocols/mesos/task-name-resolution';
 import { coalesce } from '#support/async/coalesce';
 import { messageOf, valueOr } from '#support/errors';
 import { type BindMount, buildEnterViewPrefix, type FileView, openFileView } from '#support/files/file-view';
@@ -94,8 +94,6 @@ async function updateView(state: State, onChange: () => void): Promise<void> {
 }
 
 async function openView(state: State, mounts: readonly BindMount[]): Promise<void> {
-  const stateFile = join(state.folder, namesViewStateFile);
-  rmSync(stateFile, { force: true });
   try {
     state.view = await openFileView(mounts, state.path);
     if (state.closed) state.view.close();
@@ -104,7 +102,6 @@ async function openView(state: State, mounts: readonly BindMount[]): Promise<voi
       reason: messageOf(error),
     });
   }
-  if (!state.closed) writeFileSync(stateFile, state.view ? 'open' : 'refused');
 }
 
 /**

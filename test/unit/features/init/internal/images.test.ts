@@ -222,8 +222,8 @@ describe('a build', () => {
 it('lists the image of an app for Docker, also if a script adds it', async () => {
   const apps = [{ id: '/a', cmd: 'a' }, { id: '/b', container: { docker: {} } }, app('/c', 'r.io/${STAGE}-api')];
   expect((await toCandidates({ 'all.json': apps })).flatMap(listImageUses)).toEqual([
-    { file: 'all.json', app: '/b', image: '', names: ['', 'b'], variables: [] },
-    { file: 'all.json', app: '/c', image: 'r.io/${STAGE}-api', names: ['api', 'c'], variables: [] },
+    { file: 'all.json', app: '/b', image: '', names: ['', 'b'] },
+    { file: 'all.json', app: '/c', image: 'r.io/${STAGE}-api', names: ['api', 'c'] },
   ]);
 });
 

@@ -5,12 +5,8 @@ import {
   describeAllowing,
 } from '../../../../../src/features/jobs/internal/database-refusal.ts';
 import { type JobText, listDatabaseUses } from '../../../../../src/features/jobs/internal/database-uses.ts';
-import {
-  canBlockHost,
-  explainReach,
-  parseResolverFiles,
-} from '../../../../../src/features/jobs/internal/host-reach.ts';
 import { buildJobTask } from '../../../../../src/features/jobs/internal/job-task.ts';
+import { parseResolverFiles } from '../../../../../src/features/jobs/internal/resolver-files.ts';
 
 const createText = (name: string, value: string, more: Partial<JobText> = {}): JobText => ({
   name,
@@ -23,12 +19,11 @@ const createCommand = (value: string) => createText('The command', value, { orig
 const listEntries = (texts: JobText[], allow: string[] = []) =>
   listDatabaseUses(texts, allow).map(({ allowEntry }) => allowEntry);
 
-function refuse(texts: JobText[], { allow = [] as string[], isBlockable = false } = {}) {
+function refuse(texts: JobText[], { allow = [] as string[] } = {}) {
   const databases = listDatabaseUses(texts, allow).map((use) => ({
     ...use,
-    reason: 'which is outside',
     access: 'open' as const,
-    isBlockable,
+    isUsuallyLocal: false,
   }));
   return createOutsideDatabaseError('/web', databases, describeAllowing('/web', databases, allow));
 }
@@ -64,36 +59,11 @@ it("doesn't suggest a patch for a host in the command", () => {
   expect(refuse([createCommand('psql -h db')]).hint).not.toContain('patch');
 });
 
-it.each([
-  ['db', 'embedded', true],
-  ['db', 'mesos', false],
-  ['db', undefined, false],
-  ['listed', 'embedded', false],
-  ['192.0.2.1', 'embedded', false],
-] as const)('suggests blocking %s with the nameserver %s: %s', (host, nameserver, isSuggested) => {
-  const isBlockable = canBlockHost(host, { nameserver, hosts: new Map([['listed', '192.0.2.1']]) });
-  expect(refuse([createText('PGHOST', host)], { isBlockable }).hint?.includes('network.blocked')).toBe(isSuggested);
-});
-
-it.each([
-  ['localhost', []],
-  ['postgres.catalog.marathon.mesos', []],
-  ['running.marathon.mesos', []],
-  ['db.marathon.mesos', [undefined]],
-  ['db.blocked.example', ['mesos', undefined]],
-  ['alias.example', ['mesos', undefined]],
-  ['listed.blocked.example', ['embedded', 'mesos', undefined]],
-  ['192.0.2.1', ['embedded', 'mesos', undefined]],
-  ['db', ['embedded', 'mesos', undefined]],
-])('%s may lead outside with the nameservers %j', (host, nameservers) => {
-  const network = { domain: 'mesos', blocked: ['*.blocked.example', '192.*'], aliases: { 'Alias.example': '/db' } };
-  const { hosts } = parseResolverFiles(
-    '10.77.0.2 running.marathon.mesos\n192.0.2.1 a Listed.blocked.example\n::1 b # db',
-  );
-  const leaks = (['embedded', 'mesos', undefined] as const).filter((nameserver) =>
-    explainReach(host, { network } as never, new Set(['10.77.0.2']), { nameserver, hosts }),
-  );
-  expect(leaks).toEqual(nameservers);
+it('reads the first nameserver, and the first entry of each name in a hosts file', () => {
+  const text = 'nameserver 10.77.0.2\nnameserver 192.0.2.53\n192.0.2.1 a DB.example\n::1 a # db';
+  const { firstNameserver, hosts } = parseResolverFiles(text);
+  expect(firstNameserver).toBe('10.77.0.2');
+  expect(Object.fromEntries(hosts)).toEqual({ a: '192.0.2.1', 'db.example': '192.0.2.1' });
 });
 
 it("gives a job an app's user, mounts and network, but not its ports, names, data or entry point", () => {
