@@ -1,7 +1,7 @@
 import { adaptCommands } from '#support/command-lines';
 import { newMarathonPrincipal } from '../components/marathon.ts';
 import { resolveEngine } from '../config/defaults.ts';
-import { createIsolationError } from '../config/isolation.ts';
+import { createIsolationError, withAllowedHosts } from '../config/isolation.ts';
 import type { ClusterConfig } from '../config/types.ts';
 import type { ComposeProject } from '../runtime/docker/compose.ts';
 import { composeCluster, previewAllocation } from '../runtime/docker/compose-inputs.ts';
@@ -37,7 +37,11 @@ export async function buildComposeProject(
       "Compose wouldn't check that the router works before it starts the nodes",
       adaptCommands('Start the cluster with `devcluster up`'),
     );
-  const existing = isPlanned(record) && record.runtime === 'docker' ? record : undefined;
+  // The file has no router, even if the existing cluster has one.
+  const existing =
+    isPlanned(record) && record.runtime === 'docker'
+      ? { ...record, config: withAllowedHosts(record.config, 'all') }
+      : undefined;
   // A Compose file makes a new cluster, so it is as closed to other users as a new one, whatever the existing one has.
   const compose = (input: PlanInput) => {
     const plan = makePlan({ ...input, gate: chooseGate(input) });

@@ -20,15 +20,15 @@ interface ConfigText {
  * @throws DevclusterError ISOLATION_DIFFERS
  */
 export async function assertListIsInForce(
-  { name, plan, runtime, config }: ClusterRecord,
+  record: ClusterRecord,
   file: ConfigText | undefined,
   upCommand: string,
   env: Variables,
 ): Promise<void> {
+  const { name, plan } = record;
   if (!plan || isOpenedByVariable(env)) return;
   const configured = await readConfiguredList(file);
-  // Every `up` in Docker records a list or `all`, so this cluster has been open since before isolation was the default.
-  if (configured === undefined && runtime === 'docker' && config.network.allowed === undefined)
+  if (configured === undefined && isOpenWithoutConsent(record))
     throw new DevclusterError(
       'conflict',
       'ISOLATION_DIFFERS',
@@ -43,6 +43,11 @@ export async function assertListIsInForce(
   throw new DevclusterError('conflict', 'ISOLATION_DIFFERS', message, {
     hint: `Run \`${upCommand}\` first, which applies it.`,
   });
+}
+
+/** Whether a cluster in Docker has no router, although no file has set `allowed: all` for it. */
+function isOpenWithoutConsent({ runtime, plan, config, isOpenedByVariable }: ClusterRecord): boolean {
+  return runtime === 'docker' && !plan?.router && (config.network.allowed !== 'all' || isOpenedByVariable === true);
 }
 
 async function readConfiguredList(file: ConfigText | undefined): Promise<unknown> {

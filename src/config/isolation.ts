@@ -16,9 +16,16 @@ export function isIsolated(config: WithNetwork): boolean {
   return readAllowedHosts(config) !== undefined;
 }
 
+export function withAllowedHosts<Config extends WithNetwork>(
+  config: Config,
+  allowed: readonly string[] | 'all',
+): Config {
+  return { ...config, network: { ...config.network, allowed } };
+}
+
 /** Returns the configuration as a cluster in Docker gets it, for which a missing key is an empty list. */
 export function withDefaultIsolation<Config extends WithNetwork>(config: Config): Config {
-  return { ...config, network: { ...config.network, allowed: config.network.allowed ?? [] } };
+  return withAllowedHosts(config, config.network.allowed ?? []);
 }
 
 /** Whether DEVCLUSTER_ALLOWED opens the cluster. @throws DevclusterError usage for another value than `all` */

@@ -88,6 +88,14 @@ describe.skipIf(none)('generate compose', () => {
     expect(refusals).toContain(await askAs(65534, master));
   });
 
+  it("leaves the router of an existing cluster out of the servers' settings", async () => {
+    await workspace.run('up', '--nodes', '1', '--no-samples');
+    const { stdout } = await workspace.with({ env: { DEVCLUSTER_ALLOWED: 'all' } }).run('generate', 'compose');
+    await workspace.run('down', '--yes');
+    expect(stdout).toContain('mesos-dns');
+    expect(stdout).not.toMatch(/router/i);
+  });
+
   it('connects several programs of a node to the network of its holder', async () => {
     await writeFile(
       join(workspace.folder, 'devcluster.yml'),

@@ -5,7 +5,7 @@ import { folderContains } from '#support/files/links';
 import { isOpenPipe } from '#support/files/text-file';
 import { applyStoredOverrides } from '../../cluster/up/stored-overrides.ts';
 import { expandNodes } from '../../config/defaults.ts';
-import { withDefaultIsolation } from '../../config/isolation.ts';
+import { withAllowedHosts } from '../../config/isolation.ts';
 import { type ConfigSources, loadConfig, type ScopedConfig } from '../../config/load.ts';
 import { listChangedSettings, toRawConfig } from '../../config/recorded.ts';
 import type { CommandContext } from '../table/spec.ts';
@@ -44,8 +44,9 @@ export async function loadConfigOrRecorded(context: CommandContext, sources: Con
     const warning = `${file} is gone, so these settings return to their defaults: ${dropped.join(', ')}`;
     return dropped.length > 0 ? { ...loaded, warning } : loaded;
   }
-  // This `up` applies the default itself, but not a list that the file has got since.
-  await assertRecordedFileIsInForce({ ...record, config: withDefaultIsolation(record.config) }, context.env);
+  // This `up` isolates an open cluster itself, so only a list that the file has got since is refused.
+  const config = withAllowedHosts(record.config, 'all');
+  await assertRecordedFileIsInForce({ ...record, config, isOpenedByVariable: false }, context.env);
   context.progress.note(
     `Using the settings that '${record.name}' got from ${file}; its apps aren't deployed from here.`,
   );

@@ -9,9 +9,10 @@ import { chooseRuntimeAndEngine } from './choose-runtime.ts';
 import type { UpRun } from './run.ts';
 
 /** A cluster may not fall back if it has existed before, or if its settings or its project need Docker. */
-export function canFallBack({ record, existing, needs, options: { loaded } }: UpRun): boolean {
+export function canFallBack({ record, previous, existing, needs, options: { loaded } }: UpRun): boolean {
   const isChosen = record.runtime === 'docker' && record.config.runtime === 'auto';
-  return isChosen && existing === 'nothing' && needs.docker === undefined && canRunWithoutDocker(loaded.config);
+  const isNew = !previous && existing === 'nothing';
+  return isChosen && isNew && needs.docker === undefined && canRunWithoutDocker(loaded.config);
 }
 
 /** Some daemons only refuse the nodes' containers, which is too late to fall back. The hint then names the way out. */

@@ -195,6 +195,12 @@ describe('up', () => {
       expect(await context.records.names()).toEqual([]);
     });
 
+    it("doesn't fall back after a failed `up` that has left its record", async () => {
+      const findNeeds = async () => ({ docker: 'the image of /web' });
+      await expect(bringUp({}, { findNeeds, keepFailed: true })).rejects.toMatchObject({ code: 'NO_SUBNET_LEFT' });
+      await expect(bringUp({}, { findNeeds })).rejects.toMatchObject({ code: 'NO_SUBNET_LEFT' });
+    });
+
     it("doesn't fall back if the project needs Docker, and says what needs it", async () => {
       const findNeeds = async () => ({ docker: 'the image of /web' });
       await expect(bringUp({}, { findNeeds })).rejects.toMatchObject({ code: 'NO_SUBNET_LEFT' });

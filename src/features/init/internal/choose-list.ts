@@ -3,11 +3,10 @@ import { fallBackTo } from '#support/ignored-errors';
 import { createRecordStore } from '../../../cluster/state/record.ts';
 import { chooseRuntimeAndEngine, type RuntimeNeeds } from '../../../cluster/up/choose-runtime.ts';
 import { canRunWithoutDocker } from '../../../cluster/up/docker-fallback.ts';
-import { readAllowedHosts, withDefaultIsolation } from '../../../config/isolation.ts';
+import { readAllowedHosts, withAllowedHosts, withDefaultIsolation } from '../../../config/isolation.ts';
 import type { ClusterConfig } from '../../../config/types.ts';
 import { detectDocker } from '../../../runtime/docker/engine/detect.ts';
 import type { OperationContext } from '../../context.ts';
-import { withAllowedHosts } from './fetch-hosts.ts';
 
 /** @param isolate is the user's choice, if there is one @returns the configuration as its cluster will get it */
 export async function withExpectedList(

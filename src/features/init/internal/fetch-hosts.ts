@@ -3,7 +3,7 @@ import { parseAllowedHost } from '#protocols/devcluster/allowed-hosts';
 import { isDcosName } from '#protocols/devcluster/extra-names';
 import { valueOr } from '#support/errors';
 import { createTaskNetwork, decideHostAccess, type TaskNetwork } from '../../../config/host-access.ts';
-import { readAllowedHosts } from '../../../config/isolation.ts';
+import { readAllowedHosts, withAllowedHosts } from '../../../config/isolation.ts';
 import type { ClusterConfig } from '../../../config/types.ts';
 import { createFinding, setting } from '../../preflight/findings.ts';
 import { listDownloads } from '../../preflight/prerequisites.ts';
@@ -44,10 +44,6 @@ export function checkFetchHosts(workloads: readonly ParsedDefinition[], config: 
 export function addAllowedHosts(config: ClusterConfig, findings: readonly Finding[]): ClusterConfig {
   const allowed = readAllowedHosts(config);
   return allowed ? withAllowedHosts(config, [...allowed, ...listAddedHosts(findings)]) : config;
-}
-
-export function withAllowedHosts(config: ClusterConfig, allowed: readonly string[] | 'all'): ClusterConfig {
-  return { ...config, network: { ...config.network, allowed } };
 }
 
 export function listAddedHosts(findings: readonly Finding[]): string[] {

@@ -6,7 +6,7 @@ import type { RouterSpec } from '#protocols/devcluster/router';
 import { assertRecordedFileIsInForce } from '../../../../src/cli/cluster/isolation-guard.ts';
 import { commands } from '../../../../src/cli/commands.ts';
 import { createRecordStore, type PlannedRecord } from '../../../../src/cluster/state/record.ts';
-import { describeIsolationDifference } from '../../../../src/config/isolation.ts';
+import { describeIsolationDifference, withAllowedHosts } from '../../../../src/config/isolation.ts';
 import { joinCluster, type TestRun } from '../../../../src/fixture/runners/test-run.ts';
 import { startStubServer } from '../../../support/stub-server.ts';
 import { createProject, type Project, startCommand, useDockerRuntime } from '../recorded-cluster.ts';
@@ -173,6 +173,17 @@ describe('in Docker', () => {
   it('refuses an open cluster of 0.13.0 without any file', async () => {
     const project = await createDockerProject(undefined);
     rmSync(join(project.cwd, 'devcluster.yml'));
+    expect(await restartMissingApp(project)).toMatchObject(refused);
+  });
+
+  it.each<[string, Partial<PlannedRecord>, string[] | 'all']>([
+    ['DEVCLUSTER_ALLOWED has opened', { isOpenedByVariable: true }, 'all'],
+    ['an interrupted `up` has left open', {}, []],
+  ])('refuses a cluster that %s', async (_, fields, allowed) => {
+    const project = await createDockerProject(undefined);
+    const records = createRecordStore(project.env);
+    const record = (await records.read('test'))!;
+    await records.write({ ...record, ...fields, config: withAllowedHosts(record.config, allowed) });
     expect(await restartMissingApp(project)).toMatchObject(refused);
   });
 

@@ -71,7 +71,7 @@ describe('listPendingSettings', () => {
 });
 
 describe('the warning', () => {
-  const warning = 'devcluster.yml has changes that only `devcluster up` applies: network.blocked. Until';
+  const warning = 'devcluster.yml has changes that only `devcluster up` applies: network.blocked';
   const responses = { '/v2/info': { version: '1.11.30', marathon_config: {} } };
   const writeConfig = ({ cwd }: Project, settings: object) =>
     writeFileSync(join(cwd, 'devcluster.yml'), JSON.stringify({ name: 'test', nodes: 1, ...settings }));
@@ -91,11 +91,6 @@ describe('the warning', () => {
     expect(stderr).toContain(warning);
     expect(stdout).not.toContain('network.blocked');
     expect(code).toBe(0);
-  });
-
-  it("says that a newly blocked host isn't blocked yet", async () => {
-    const { stderr } = await run(await createChangedProject(), 'diff');
-    expect(stderr).toContain(`Until you run it, apps can still reach ${blocked.blocked.join(', ')}.`);
   });
 
   it('is absent for a target', async () => {

@@ -208,7 +208,7 @@ describe('the file', () => {
     const fetch = Array.from({ length: 1001 }, (_, i) => ({ uri: `https://h${i}.example.com/a` }));
     expect(await init({ 'web.json': app('/web', undefined, { fetch }) })).toMatchObject({
       code: 2,
-      stderr: expect.stringContaining("can't load: network.allowed: has 1001"),
+      stderr: expect.stringContaining("can't load: network.allowed: must have at most 1000 entries"),
       text: '',
     });
   });

@@ -14,7 +14,7 @@ it.each([
   ['process', "cd '/my shop' && npm start", 'npm error enoent ENOENT: no such file', undefined],
   ['process', 'nodee server.js', '/bin/sh: 1: nodee: not found', undefined],
   ['docker', 'python3 app.py', '/bin/sh: 1: python3: not found', '{{image}}'],
-  ['docker', 'npm start', '/bin/sh: 1: npm: not found', '`devcluster -c processes up --runtime process`'],
+  ['docker', 'npm start', '/bin/sh: 1: npm: not found', 'set `runtime: process` in devcluster.yml'],
   ['docker', 'npm start', '/bin/sh: 1: npm: not found', '{ "key": "init", "value": "true" }'],
   ['docker', 'cd /home/anna/shop', "/bin/sh: 1: cd: can't cd to /home/anna/shop", '"hostPath": "{{folder}}"'],
 ] as const)('in a cluster of the runtime %s `%s` that says "%s" is advised: %s', async (runtime, cmd, line, advice) => {

@@ -29,7 +29,8 @@ it.each([
   [{}, 'all'],
   [{ network: { allowed: ['db'] } }, ['db']],
 ])('with DEVCLUSTER_ALLOWED, a test with the options %j allows %j', (options, allowed) => {
-  expect(buildTestConfig(options, 'test', { DEVCLUSTER_ALLOWED: 'all' }).config.network.allowed).toEqual(allowed);
+  const { config, isOpenedByVariable = false } = buildTestConfig(options, 'test', { DEVCLUSTER_ALLOWED: 'all' });
+  expect([config.network.allowed, isOpenedByVariable]).toEqual([allowed, allowed === 'all']);
 });
 
 describe("a project's needs", () => {
