@@ -237,7 +237,6 @@ const table = [
     options: [
       { flags: '--attach', summary: 'use your running cluster; tests then change your own data' },
       ...settingOptions('run', {
-        runtime: 'where services run; default: process, unless the project needs Docker',
         engine: 'the re-implemented servers (embedded) or the upstream programs (mesos); default: embedded',
       }),
       {

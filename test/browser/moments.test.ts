@@ -240,7 +240,7 @@ describe.skipIf(noBrowser)('the console', () => {
     await page.getByRole('button', { name: 'Remove' }).click();
     const dialog = page.getByRole('dialog');
     await dialog.getByText('Removing /kept/db moves its data to the trash;').waitFor();
-    const [, ...command] = (await dialog.locator('code').innerText()).split(' ');
+    const [, ...command] = (await dialog.locator('code').first().innerText()).split(' ');
     await dialog.getByRole('button', { name: 'Remove' }).click();
     await dialog.waitFor({ state: 'hidden' });
     await workspace.run(...command, '--json').json();

@@ -67,6 +67,7 @@ it.skipIf(skipped(missing === undefined, "a virtual machine's nameservers", miss
     onTestFinished(() => api.close());
     const workspace = await createDockerWorkspace({ DOCKER_HOST: `unix://${api.socketPath}` }, engine.prefix);
     onTestFinished(() => workspace.close());
+    await writeFile(join(workspace.folder, 'devcluster.yml'), 'network: { allowed: [api.example.com] }\n');
     await workspace.spawn('up', '--nodes', '1', '--no-samples', '--json').json();
     const script = "dns.lookup('api.example.com.', (error, address) => console.log(error?.code ?? address))";
     expect((await workspace.spawn('exec', 'node-1', '--', 'node', '-e', script)).stdout).toBe('192.0.2.254\n');

@@ -307,7 +307,10 @@ describe.skipIf(none)('a cluster whose engine is in a virtual machine that forwa
   beforeAll(async () => {
     engine = await startVmEngine();
     workspace = await createDockerWorkspace({ DOCKER_HOST: `unix://${engine.socketPath}` });
-    await writeFile(join(workspace.folder, 'devcluster.yml'), 'nodes: 1\nloadBalancer: true\n');
+    await writeFile(
+      join(workspace.folder, 'devcluster.yml'),
+      'nodes: 1\nloadBalancer: true\nnetwork: { allowed: all }\n',
+    );
     status = await workspace.spawn('up', '--no-samples', '--json').json<StatusDocument>();
   });
   afterAll(async () => {

@@ -44,7 +44,7 @@ describe.skipIf(none)('a cluster in Docker', () => {
     await testEngine.call('POST', '/networks/create', { Name: composeNetwork() });
     const config = {
       loadBalancer: true,
-      network: { blocked: ['*.prod.test'], aliases: { 'web.prod.test': '/named' } },
+      network: { allowed: 'all', blocked: ['*.prod.test'], aliases: { 'web.prod.test': '/named' } },
       components: { 'mesos-dns': { flags: { resolvers: '["127.0.0.1:5399"]' } } },
     };
     await writeFile(join(workspace.folder, 'devcluster.yml'), JSON.stringify(config));

@@ -172,7 +172,7 @@ it.skipIf(noNetwork)('starts offline, and takes new nameservers at the next `up`
   const workspace = await createDockerWorkspace({ DOCKER_HOST: `unix://${engine.socketPath}` }, network.prefix);
   onTestFinished(() => workspace.close());
   const config = join(workspace.folder, 'devcluster.yml');
-  await writeFile(config, 'nodes: 1\n');
+  await writeFile(config, 'nodes: 1\nnetwork: { allowed: [example.test] }\n');
   const up = async () => {
     const { code, stderr } = await workspace.spawn('up', '--no-samples', '--config', config);
     expect(code, stderr).toBe(0);
@@ -286,7 +286,7 @@ describe.skipIf(none)('a cluster whose Docker engine restarts or changes', () =>
     expect((await post('networks/create', { Name: 'shop', IPAM: { Config: [{ Subnet: subnet }] } })).status).toBe(201);
     const { code, stderr } = await workspace.spawn('start');
     expect(code, stderr).toBe(0);
-    expect(stderr).toContain('its network, its port forwarder, the containers of node-1, node-2, node-3');
+    expect(stderr).toContain('its network, its port forwarder, its router, the containers of node-1, node-2, node-3');
     expect(stderr).toContain(`another network has ${subnet} now: the nodes get addresses in 10.`);
     await appRuns();
   });

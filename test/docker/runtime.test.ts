@@ -196,7 +196,7 @@ describe.skipIf(none)('a cluster in Docker', { tags: ['release'] }, () => {
     const copies: string[] = [];
     const note = (message: unknown) => {
       const { path } = (message as { request: ClientRequest }).request;
-      if (path.includes('/archive?')) copies.push(path);
+      if (path.includes('/archive?') && !path.includes('-router/')) copies.push(path);
     };
     subscribe('http.client.request.start', note);
     onTestFinished(() => void unsubscribe('http.client.request.start', note));

@@ -15,13 +15,12 @@ export async function copyProductionExample(workplace: Workspace): Promise<void>
   await cp(example, join(workplace.folder, 'marathon'), { recursive: true });
 }
 
-/** Runs examples/production as its README says, and checks that all apps run from unchanged files. */
+/** Runs examples/production in Docker, and checks that all apps run from unchanged files. */
 export async function runProductionExample(workplace: Workspace): Promise<void> {
   await copyProductionExample(workplace);
   const init = await workplace.spawn('init', '--from', 'marathon');
   expect(init).toMatchObject({ code: 0, stdout: expect.stringContaining('Wrote devcluster.yml for 3 apps') });
-  expect(init.stderr).toContain('mail.example.com leads out of the cluster, perhaps to production');
-  expect(init.stderr).toContain('devcluster.yml has commented examples');
+  expect(await readFile(join(workplace.folder, 'devcluster.yml'), 'utf8')).toContain('allowed: []');
   await workplace.spawn('up', '--json').json();
   await expectProductionExampleRunning(workplace);
 }

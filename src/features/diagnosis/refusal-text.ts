@@ -6,7 +6,7 @@ import { quote } from './observation.ts';
 
 /** The hint of every refusal. */
 export const refusalHint =
-  "Add an alias to a local stand-in in `network.aliases`, or list the host in `network.allowed`, but never production's data or a proxy, which opens all that it reaches. Then run `up`.";
+  "Add an alias to a local stand-in in `network.aliases`, or list the host in `network.allowed`. Then run `up`. Never list production's data, or a proxy, since apps reach everything behind it.";
 
 /** The refused connections of one owner to one host and port. Secrets in `host` are masked. */
 export interface Refusal extends RefusedConnection {

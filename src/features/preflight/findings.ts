@@ -83,8 +83,8 @@ export function omitRefusedAddresses(findings: readonly Finding[]): Finding[] {
 const accessNotes: Partial<Record<HostAccess, string>> = {
   open: isolationRemedy,
   listed: '`network.allowed` lists this host.',
-  'by-address': '`network.allowed` opens this host if it resolves to a listed address.',
-  'by-name': '`network.allowed` opens this address if a listed name resolves to it.',
+  'by-address': '`network.allowed` refuses this host unless it resolves to a listed address.',
+  'by-name': '`network.allowed` refuses this address unless a listed name resolves to it.',
 };
 
 function formatRemedy({ remedy, access }: Finding): string {

@@ -21,12 +21,13 @@ export async function createRepository(files: Files): Promise<string> {
   return join(parent, 'shop');
 }
 
-export async function initIn(folder: string, args = ['--from', '.', '--build']) {
+export async function initIn(folder: string, args = ['--from', '.', '--build'], variables = {}) {
   const environment = {
     XDG_STATE_HOME: join(folder, '../state'),
     DOCKER_HOST: `unix://${join(folder, '../no-docker.sock')}`,
     NO_COLOR: '1',
     DB_PASSWORD: 'from-the-shell',
+    ...variables,
   };
   const result = await runInProcess({ folder, environment }, ['init', ...args]);
   const text = await readFile(join(folder, 'devcluster.yml'), 'utf8').catch(() => '');

@@ -25,7 +25,8 @@ async function willRunInDocker(
   config: ClusterConfig,
   needs: RuntimeNeeds,
 ): Promise<boolean> {
-  if (config.runtime !== 'auto') return config.runtime === 'docker';
+  const runtime = config.runtime === 'auto' ? env.DEVCLUSTER_RUNTIME || 'auto' : config.runtime;
+  if (runtime !== 'auto') return runtime === 'docker';
   const record = await createRecordStore(env)
     .read(env.DEVCLUSTER_NAME || config.name)
     .catch(fallBackTo(undefined));

@@ -1,7 +1,7 @@
 // What `init --from` writes into `network.allowed`, and what it then warns of.
 import { expect, it } from 'vitest';
 import { exitCodes } from '#support/errors';
-import { app, type Files, init } from '../init-repository.ts';
+import { app, createRepository, type Files, init, initIn } from '../init-repository.ts';
 
 const isolate = (files: Files, ...args: string[]) => init(files, '--from', 'web.json', '--isolate', ...args);
 const fetching = (uris: string[], fields: object = {}) => ({
@@ -25,6 +25,13 @@ it.for<[object, string[], unknown]>([
   const { code, config, stderr } = await init({ 'web.json': web }, '--from', 'web.json', ...args);
   expect([code, config.network?.allowed]).toEqual([0, allowed]);
   expect(stderr.includes('Not isolated')).toBe(allowed === undefined);
+});
+
+it('writes no list if DEVCLUSTER_RUNTIME asks for local processes', async () => {
+  const folder = await createRepository({ 'web.json': app('/web') });
+  const { config } = await initIn(folder, ['--from', 'web.json'], { DEVCLUSTER_RUNTIME: 'process' });
+  expect(config).toEqual(expect.not.objectContaining({ network: expect.anything() }));
+  expect(config.apps).toEqual(['web.json']);
 });
 
 it('lists each host of fetch once, with its port and without its login', async () => {

@@ -31,9 +31,9 @@ it.for([byName, byHostsFile])("doesn't warn of an address that the router refuse
 it.for([
   [byName, undefined, 'lists, unless it is `all`'],
   [byName, ['*.example.com'], 'lists this host'],
-  [byName, ['10.4.0.0/16'], 'opens this host if it resolves to a listed address'],
+  [byName, ['10.4.0.0/16'], 'refuses this host unless it resolves to a listed address'],
   [byHostsFile, undefined, 'lists, unless it is `all`'],
-  [byHostsFile, ['api.example.com'], 'opens this address if a listed name resolves to it'],
+  [byHostsFile, ['api.example.com'], 'refuses this address unless a listed name resolves to it'],
   [byHostsFile, ['10.4.0.0/16'], 'lists this host'],
 ] as const)('warns that %j leads out with the list %j', async ([definition, allowed, note]) => {
   expect(await listWarnings(definition, allowed && [...allowed])).toEqual([
