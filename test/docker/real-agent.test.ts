@@ -97,7 +97,7 @@ describe.skipIf(none)('real agents on one engine', () => {
     const [, begin] = /ports:\[(\d+)-/.exec(Config.Cmd?.join(' ') ?? '') ?? [];
     ports = Array.from({ length: 8 }, (_, i) => Number(begin) + i);
     network = `devcluster-${workspace.cluster}`;
-    await docker.createNetwork({ Name: other, Labels: { 'devcluster.test': workspace.cluster } });
+    await docker.createNetwork({ Name: other, Internal: true, Labels: { 'devcluster.test': workspace.cluster } });
   }
 
   async function removeCluster(): Promise<void> {
