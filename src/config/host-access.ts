@@ -62,13 +62,14 @@ function listMachineHosts(): string[] {
 /** @param host is in lower case @param port without it, an entry for any port counts */
 export function decideHostAccess(network: TaskNetwork, host: string, port?: number): HostAccess {
   const { allowed, localHosts, nameserver, hosts } = network;
-  const target = hosts.get(host) ?? host;
+  const target = (hosts.get(host) ?? host).replace(/^::ffff:(?=\d+\.)/, '');
   if (localHost.test(target) || localHosts.has(target) || isClusterName(network, target)) return 'local';
   if (!allowed) return 'open';
   if ([host, target].some((each) => isHostListed(allowed, each, port))) return 'listed';
   const entries = parseAllowedHosts(allowed).filter((entry) => !port || !entry.port || entry.port === port);
-  // Only through the cluster's DNS does an unlisted name get a placeholder instead of its real address.
-  const hasRealAddress = isIP(target) ? isIPv4(target) : !nameserver;
+  // Only through the cluster's DNS does an unlisted name get a placeholder instead of its real address. A search domain
+  // may turn a short name into a listed one.
+  const hasRealAddress = isIP(target) ? isIPv4(target) : !nameserver || !target.includes('.');
   if (hasRealAddress && entries.some(({ pattern }) => pattern)) return 'by-name';
   return !isIP(target) && entries.some(({ addresses }) => addresses) ? 'by-address' : 'refused';
 }

@@ -7,8 +7,8 @@ import { readSystemResolvConf } from './resolv-conf.ts';
 /** Decides which names of `network.blocked` a query is for, and remembers them. */
 export interface Blocklist {
   /**
-   * Whether a name outside the cluster is blocked.
-   * @param isOwnName tells the names that the cluster serves
+   * Whether a name outside the cluster is blocked, or would hide an alias.
+   * @param isOwnName tells the names that the cluster serves, apart from its bare domain
    */
   check(queriedName: string, isOwnName: (name: string) => boolean): boolean;
   listLookups(): BlockedLookup[];
@@ -32,12 +32,15 @@ export function createBlocklist(
   };
   return {
     check(queriedName, isOwnName) {
-      if (patterns.length === 0) return false;
       const fullName = queriedName.toLowerCase().replace(/\.$/, '');
+      const [firstLabel = ''] = fullName.split('.');
+      if (patterns.length === 0 && !isOwnName(firstLabel)) return false;
       // A resolver also tries a name with each search domain, by which a blocked `db` would be found as `db.corp`.
       const shortNames = parseSearchDomains(readResolvConf())
         .filter((domain) => fullName.endsWith(`.${domain}`))
         .map((domain) => fullName.slice(0, -domain.length - 1));
+      // It tries those first for a name without a dot, so an outside `db.corp` would win over the alias `db`.
+      if (shortNames.includes(firstLabel) && isOwnName(firstLabel)) return true;
       for (const name of [...shortNames, fullName]) {
         const pattern = findBlockingPattern(name, patterns);
         if (pattern === undefined) continue;

@@ -69,7 +69,7 @@ export async function respondToQuery(
     const answer = answerQuestion(query.question, zone, options.random);
     return recordAndReturn(encodeDnsResponse(query, answer, maxBytes, config.SetTruncateBit));
   }
-  if (!isFromFetcher(query) && zone.blocklist?.check(name, isOwnName))
+  if (!isFromFetcher(query) && zone.blocklist?.check(name, (each) => each !== config.Domain && isOwnName(each)))
     return recordAndReturn(encodeEmptyResponse(query, rcodes.nameError), 'blocked');
   const resolvers = selectResolvers(name, zone);
   if (resolvers.length === 0) return recordAndReturn(encodeEmptyResponse(query, rcodes.refused));

@@ -76,7 +76,7 @@ async function proposeAndWrite(
     file,
     settings: chosen,
     cluster: globals.cluster,
-    isRuntimeChosen: Boolean(options.runtime),
+    isRuntimeChosen: Boolean(options.runtime) || context.env.DEVCLUSTER_RUNTIME === 'process',
   });
   for (const item of listOpenProposals(summaries, isAccepted, basename(file))) progress.warn(item);
   printFindings(context, proposal, basename(file));

@@ -84,7 +84,7 @@ const accessNotes: Partial<Record<HostAccess, string>> = {
   open: isolationRemedy,
   listed: '`network.allowed` lists this host.',
   'by-address': '`network.allowed` refuses this host unless it resolves to a listed address.',
-  'by-name': '`network.allowed` refuses this address unless a listed name resolves to it.',
+  'by-name': '`network.allowed` refuses this host unless it has the address of a listed name.',
 };
 
 function formatRemedy({ remedy, access }: Finding): string {

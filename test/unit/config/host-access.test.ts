@@ -23,6 +23,9 @@ it.for<[string[] | undefined, string, number | undefined, HostAccess]>([
   [['api.example.com:443'], '10.4.0.7', undefined, 'by-name'],
   [['api.example.com:443'], '10.4.0.7', 5432, 'refused'],
   [['api.example.com'], '2001:db8::1', 5432, 'refused'],
+  [['10.4.0.0/16'], '::ffff:10.4.0.7', 5432, 'listed'],
+  [['*.example.com'], 'db', 5432, 'by-name'],
+  [[], 'db', 5432, 'refused'],
 ])('with the list %j, %s at port %s is %s', ([allowed, host, port, access]) => {
   expect(decideHostAccess({ ...network, allowed }, host, port)).toBe(access);
 });

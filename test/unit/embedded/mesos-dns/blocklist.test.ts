@@ -33,6 +33,11 @@ describe('a blocklist on a machine with a search domain', () => {
     expect(blocklist.listLookups()).toMatchObject([{ name: 'db', pattern: 'db' }]);
   });
 
+  it("doesn't let that domain hide a short alias", () => {
+    const names = ['db.corp.test.', 'db.other.test.', 'web.corp.test.'];
+    expect(names.filter((name) => create().check(name, (each) => each === 'db'))).toEqual(['db.corp.test.']);
+  });
+
   it("doesn't list the search for one of the cluster's names", () => {
     const blocklist = create('*.corp.test');
     expect(blocklist.check('web.marathon.mesos.corp.test.', isOwnName)).toBe(true);

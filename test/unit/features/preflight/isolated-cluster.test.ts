@@ -33,7 +33,7 @@ it.for([
   [byName, ['*.example.com'], 'lists this host'],
   [byName, ['10.4.0.0/16'], 'refuses this host unless it resolves to a listed address'],
   [byHostsFile, undefined, 'lists, unless it is `all`'],
-  [byHostsFile, ['api.example.com'], 'refuses this address unless a listed name resolves to it'],
+  [byHostsFile, ['api.example.com'], 'refuses this host unless it has the address of a listed name'],
   [byHostsFile, ['10.4.0.0/16'], 'lists this host'],
 ] as const)('warns that %j leads out with the list %j', async ([definition, allowed, note]) => {
   expect(await listWarnings(definition, allowed && [...allowed])).toEqual([
