@@ -201,7 +201,8 @@ module.exports = {
       name: 'console-knows-only-what-runs-in-browsers',
       severity: 'error',
       from: { path: '^src/console/' },
-      to: { path: '^src/(?!console|features|components/outage)|^common/protocols/src/operations/' },
+      // The console's server runs the operations that a closed page would leave unfinished. An unfinished wipe does no harm.
+      to: { path: '^src/(?!console|features|components/outage)|^common/protocols/src/operations/(?!failed-upgrades)' },
     },
     {
       name: 'protocols-import-no-operation',

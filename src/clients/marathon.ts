@@ -57,8 +57,6 @@ export interface ChangeOptions {
   isDefinitionRollback?: boolean;
   /** Tells the embedded Marathon why the change is made; see `purposeParameter`. @internal */
   purpose?: 'rollback' | 'restore' | 'recreate';
-  /** Tells whose locks matter, if a group has to be sent in parts. @internal */
-  isAppChanged?: (stored: AppInfo, desired: AppInput) => Promise<boolean>;
 }
 
 /** A client for the REST API of Marathon, upstream or embedded. Errors are instances of {@link DevclusterError}. */
@@ -108,6 +106,8 @@ export interface MarathonClient {
   events(signal: AbortSignal, types?: readonly MarathonEventType[]): AsyncIterable<MarathonEvent>;
   /** All apps and pods. The embedded Marathon shows the tasks that it has begun to kill as TASK_KILLING. @internal */
   workloads(): Promise<Workload[]>;
+  /** Kills tasks, forgets their instances, and destroys their volumes. Only `wipeFailedUpgrades` may call this. @internal */
+  wipeTasks(ids: readonly string[]): Promise<unknown>;
   /** Fetches the embedded Marathon's activity log; undefined if this Marathon keeps none. @internal */
   activity(query: ActivityQuery): Promise<DefaultActivity | undefined>;
   /** Removes a group's entries from the activity log, and returns them. @internal */
@@ -206,6 +206,7 @@ export function createMarathonClient(endpoint: ServiceEndpoint): MarathonClient 
       ]);
       return [...apps, ...pods];
     },
+    wipeTasks: (ids) => call('POST', '/v2/tasks/delete?wipe=true', { ids }),
     activity: (query) => requestActivity(endpoint, 'GET', query),
     clearActivity: (app) => requestActivity(endpoint, 'DELETE', { app }),
     stopTimes: () => ifFound(call('GET', stopTimesPath)),

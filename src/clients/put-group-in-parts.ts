@@ -3,19 +3,8 @@
  * successor must not run together. So whatever is sure to fail a later part is found before the first one.
  */
 
-import { problems } from '#protocols/marathon/definition/problem';
-import { listGroups } from '#protocols/marathon/group-restore';
-import type {
-  AppInfo,
-  AppInput,
-  DeploymentInfo,
-  DeploymentResult,
-  GroupInfo,
-  GroupInput,
-  MarathonInfo,
-} from '#protocols/marathon/types';
+import type { AppInput, DeploymentResult, GroupInfo, GroupInput, MarathonInfo } from '#protocols/marathon/types';
 import { findUpstreamIssues } from '#protocols/marathon/upstream-rules/index';
-import { listAffectedIds } from '#protocols/marathon/workload';
 import { amendError, DevclusterError, ifFound } from '#support/errors';
 import { type SplitGroupDefinition, splitGroupDefinition } from './group-parts.ts';
 import { marathonError } from './marathon-errors.ts';
@@ -27,14 +16,12 @@ export interface GroupResult extends DeploymentResult {
 
 interface PartOptions {
   force?: boolean;
-  isAppChanged?(stored: AppInfo, desired: AppInput): Promise<boolean>;
 }
 
 /** The methods of Marathon's client that the parts need. */
 interface PartClient {
   info(): Promise<MarathonInfo>;
   group(id: string): Promise<GroupInfo>;
-  deployments(): Promise<DeploymentInfo[]>;
   putWholeGroup(group: GroupInput): Promise<DeploymentResult>;
   removeApp(id: string, options: PartOptions): Promise<DeploymentResult>;
   putApps(apps: readonly AppInput[], options: PartOptions): Promise<DeploymentResult>;
@@ -42,7 +29,6 @@ interface PartClient {
 
 interface GroupChange extends SplitGroupDefinition {
   client: PartClient;
-  options: PartOptions;
   current: GroupInfo;
 }
 
@@ -54,9 +40,8 @@ export async function putGroupInParts(
   options: PartOptions = {},
 ): Promise<GroupResult> {
   const current = await client.group(group.id);
-  const change: GroupChange = { ...splitGroupDefinition(group, current), client, options, current };
+  const change: GroupChange = { ...splitGroupDefinition(group, current), client, current };
   await assertAppsAreValid(change);
-  if (!options.force) await assertUnlocked(change);
   let result = await client.putWholeGroup(change.groups);
   const removedEarlier = [...change.removedWithGroups];
   try {
@@ -86,25 +71,6 @@ async function assertAppsAreValid(change: GroupChange): Promise<void> {
 /** A strict Marathon counts as upstream. Otherwise the embedded one only refuses a whole group whose `enforceRole` really changes. */
 async function isUpstream({ client, changesEnforceRole }: GroupChange): Promise<boolean> {
   return !changesEnforceRole || (await client.info()).buildref !== 'embedded';
-}
-
-/** Marathon only minds the locks of those apps that a request changes. */
-async function assertUnlocked(change: GroupChange): Promise<void> {
-  const { client, options, current, apps, removed, removedWithGroups } = change;
-  const storedApps = new Map(listGroups(current).flatMap((group) => (group.apps ?? []).map((app) => [app.id, app])));
-  const isChanged = async (id: string) => {
-    const [stored, desired] = [storedApps.get(id), apps.find((app) => app.id === id)];
-    if (!desired) return removed.includes(id) || removedWithGroups.includes(id);
-    return !stored || (await options.isAppChanged?.(stored as AppInfo, desired));
-  };
-  const lockIds: string[] = [];
-  for (const deployment of await client.deployments()) {
-    const areChanged = await Promise.all(listAffectedIds(deployment).map(isChanged));
-    if (areChanged.includes(true)) lockIds.push(deployment.id);
-  }
-  if (lockIds.length === 0) return;
-  const { status, body } = problems.locked(lockIds);
-  throw marathonError('PUT', appsPath, status, JSON.stringify(body));
 }
 
 function explainPartialChange(error: unknown, { current }: GroupChange, removed: readonly string[]): unknown {

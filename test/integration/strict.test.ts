@@ -111,19 +111,22 @@ it('keeps older apps and their data usable when it is turned on and off', async 
   expect(readVolumes(workspace)).toEqual(texts);
 });
 
-it('stops the tasks that Marathon might stop in `deploy --rollback`, and keeps the others', async ({ workspace }) => {
+it('keeps the healthy tasks in `deploy --rollback`, and warns of a version without checks', async ({ workspace }) => {
   await up(workspace, { strict: true });
-  const apps = [plainApp('/unchecked', { healthChecks: [] }), plainApp('/checked')];
+  const byMarathon = { healthChecks: [{ protocol: 'TCP' }], portDefinitions: [{ port: 0 }] };
+  const cmd = `exec ${process.execPath} -e 'net.createServer().listen(process.env.PORT0)'`;
+  const apps = [plainApp('/unchecked', { healthChecks: [] }), plainApp('/checked', { ...byMarathon, cmd })];
   await deploy(workspace, ...apps);
   const before = await listRunningTasks(workspace);
-  const unplaceableApps = apps.map((app) => ({ ...app, constraints: [['hostname', 'IS', 'nowhere']] }));
-  write(workspace, 'failing.json', unplaceableApps);
-  const { code, stderr } = await workspace.spawn('deploy', 'failing.json', '--rollback');
-  expect({ code, stderr }).toEqual({ code: 7, stderr: expect.stringContaining('/unchecked: healthy tasks may stop') });
-  const after = await listRunningTasks(workspace);
-  expect(after['/checked']).toEqual(before['/checked']);
-  expect(after['/unchecked']).toHaveLength(1);
-  expect(after['/unchecked']).not.toEqual(before['/unchecked']);
+  for (const failure of [{ constraints: [['hostname', 'IS', 'nowhere']] }, { cmd: 'exit 1' }]) {
+    write(workspace, 'failing.json', { ...apps[1], ...failure });
+    const { code, stderr } = await workspace.spawn('deploy', 'failing.json', '--rollback');
+    expect({ code, stderr }).toEqual({ code: 7, stderr: expect.not.stringContaining('healthy tasks may stop') });
+    expect(await listRunningTasks(workspace)).toEqual(before);
+  }
+  write(workspace, 'failing.json', { ...apps[0], cmd: 'exit 1' });
+  const { stderr } = await workspace.spawn('deploy', 'failing.json', '--rollback');
+  expect(stderr).toContain('/unchecked: healthy tasks may stop');
 });
 
 it("rejects a definition in the library, whose reset still recreates an app with its group's role", async ({

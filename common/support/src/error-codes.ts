@@ -277,6 +277,7 @@ export const errorCodes = {
     OUTSIDE_NAMESPACE: "An app's id is outside the group that this worker may use in a shared cluster.",
     CLUSTERS_LEFT: "Some clusters of the test run couldn't be removed at its end.",
     RESET_FAILED: "`reset()` couldn't restore an app.",
+    UPGRADE_NOT_REPLACED: "The tasks of a failed upgrade couldn't be removed, so the next change wasn't sent.",
     RESET_TIMEOUT: "After `reset()`, some apps weren't running in time.",
     FOREIGN_SNAPSHOT: 'The snapshot was taken of another cluster.',
     ZNODE_PROTECTED: "`reset()` can't remove a znode, because its ACL forbids that.",

@@ -4,6 +4,7 @@ import type { ConsoleNode } from '#protocols/devcluster/console';
 import { purposeParameter } from '#protocols/marathon/activity';
 import { completePartialUpdate } from '#protocols/marathon/definition/partial-update';
 import { toAbsoluteId } from '#protocols/marathon/definition/path-id';
+import { problems } from '#protocols/marathon/definition/problem';
 import { buildAppPath } from '#protocols/marathon/id-routes';
 import type { PodJson } from '#protocols/marathon/pods';
 import type { AppInput } from '#protocols/marathon/types';
@@ -21,6 +22,7 @@ import {
   prepareChangeCheck,
   prepareUndoCheck,
 } from './arrival.ts';
+import { keepHealthyTasks } from './failed-upgrades.ts';
 import { readDeployments, readSomeApps, readVersion } from './marathon.ts';
 import { type ChangeCall, getJson, RequestError } from './requests.ts';
 import { submitOnce } from './submit-once.ts';
@@ -65,27 +67,22 @@ async function sendChange(change: WorkloadChange, force: boolean): Promise<unkno
 
 /**
  * Sends a change of an app or pod. If the only deployments in the way are its own, the change is forced, since people
- * change a stuck app in order to fix it.
+ * change a stuck app in order to fix it. A locked change is never sent unforced, since Marathon 1.11's refusal unlocks the app.
  */
 async function sendPastOwnLocks({ id, effect, path, ...call }: WorkloadChange, force: boolean): Promise<unknown> {
-  const body = effect.kind === 'patchApp' ? await preparePatch(id, effect.fields) : call.body;
-  const send = (isForced: boolean) =>
-    submitOnce({
-      ...call,
-      body,
-      path: `${path}${path.includes('?') ? '&' : '?'}force=${isForced}`,
-      prepareCheck: () => prepareChangeCheck(id, effect),
-      isRepeatHarmful: isRestart(effect),
-    });
-  try {
-    return await send(force);
-  } catch (error) {
-    if (force || !(error instanceof RequestError) || error.lockedBy.length === 0) throw error;
-    const lockingDeployments = (await readDeployments()).filter((each) => error.lockedBy.includes(each.id));
-    const affectsOthers = lockingDeployments.flatMap(listAffectedIds).some((each) => each !== id);
-    if (affectsOthers) throw error;
-    return send(true);
+  const locks = (await readDeployments()).filter((each) => listAffectedIds(each).includes(id));
+  if (!force && locks.flatMap(listAffectedIds).some((each) => each !== id)) {
+    const { status, body } = problems.locked(locks.map((each) => each.id));
+    throw new RequestError(status, body.message, body);
   }
+  if (locks.length > 0 && (effect.kind === 'putApp' || effect.kind === 'restartApp')) await keepHealthyTasks([id]);
+  return submitOnce({
+    ...call,
+    body: effect.kind === 'patchApp' ? await preparePatch(id, effect.fields) : call.body,
+    path: `${path}${path.includes('?') ? '&' : '?'}force=${force || locks.length > 0}`,
+    prepareCheck: () => prepareChangeCheck(id, effect),
+    isRepeatHarmful: isRestart(effect),
+  });
 }
 
 async function preparePatch(id: string, fields: Record<string, unknown>): Promise<object> {
@@ -223,6 +220,9 @@ export function stopDeployment(id: string): Promise<unknown> {
  * @param affectedIds the deployment's apps and pods
  */
 export async function undoDeployment(id: string, affectedIds: readonly string[]): Promise<{ version: string }> {
+  // A later deployment of the same apps must keep its tasks, since Marathon will respond with 404.
+  const undone = (await readDeployments()).find((each) => each.id === id);
+  await keepHealthyTasks(undone?.affectedApps ?? []);
   const result = await submitOnce({
     name: 'undoing the deployment',
     method: 'DELETE',

@@ -2,7 +2,7 @@ import { listInstances } from '#protocols/marathon/workload';
 import { decideHealthyTaskRisk, describeHealthyTaskRisk } from '../../features/rollout/healthy-task-risk.ts';
 import { readUpgrade } from '../../features/rollout/read-upgrade.ts';
 import { readPodVersion, readVersion } from '../data/marathon.ts';
-import { apps, cluster, pods } from '../data/store.ts';
+import { apps, cluster, pods, queue } from '../data/store.ts';
 import { mayStopHealthyTasks } from '../model/upgrade-risk.ts';
 import { useResource } from './use-resource.ts';
 import './upgrade-risk.css';
@@ -17,10 +17,12 @@ export function UpgradeRiskNote({ id }: { id: string }) {
   const states = (workload ? listInstances(workload) : []).map(({ version, state, tasks }) =>
     [version, state, ...tasks.map(({ isHealthy }) => isHealthy)].join(),
   );
+  const queuedCount = queue.value.find((item) => 'app' in item && item.app.id === id)?.count;
   const { value } = useResource(async () => {
-    const upgrade = workload && (await readUpgrade({ version: readVersion, podVersion: readPodVersion }, workload));
+    const reader = { version: readVersion, podVersion: readPodVersion, queue: async () => queue.value };
+    const upgrade = workload && (await readUpgrade(reader, workload));
     return { id, risk: upgrade && decideHealthyTaskRisk(upgrade) };
-  }, [id, (app ?? pod?.spec)?.version, [...new Set(states)].sort().join(' ')]);
+  }, [id, (app ?? pod?.spec)?.version, [...new Set(states)].sort().join(' '), queuedCount]);
   if (value?.id !== id || !value.risk) return null;
   return (
     <p class="upgrade-risk" role="note">

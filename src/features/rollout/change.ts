@@ -77,7 +77,7 @@ export async function sendChange(
         return sendChange(marathon, emptyChange, options);
       return marathon.putPod(change.pod, options);
     case 'putGroup':
-      return marathon.putGroup(await keepStoredPortIndexes(marathon, change.group), { ...options, isAppChanged });
+      return marathon.putGroup(await keepStoredPortIndexes(marathon, change.group), options);
     case 'patchApp':
       return marathon.patchApp(change.id, await completePatch(marathon, change, before), options);
     case 'restoreVersion':
@@ -103,13 +103,6 @@ async function completePatch(
   if (isRaw) return fields;
   const stored = before?.get(id) ?? (await ifFound(marathon.app(id)));
   return stored ? completePartialUpdate(stored as AppInfo, fields) : fields;
-}
-
-/** A difference in a field that Marathon may drop is no proof of a change. */
-async function isAppChanged(stored: AppInfo, desired: WorkloadDefinition): Promise<boolean> {
-  const { differencesOf } = await import('../versions/differences.ts');
-  const { toStoredForm } = await import('../planner/dropped-fields.ts');
-  return [desired, toStoredForm(desired)].every((form) => differencesOf(stored, form).length > 0);
 }
 
 async function selectChanged(

@@ -1,9 +1,8 @@
-// Decides whether Marathon 1.11 may stop healthy tasks when a change replaces an unfinished upgrade. Everything in this
-// file is pure, and the console's page uses it too.
+// Decides whether Marathon 1.11 may stop healthy tasks although the failed ones are wiped first; see `wipeFailedUpgrades`.
+// Everything in this file is pure, and the console's page uses it too.
 //
-// Such a change finds more instances than the app should have, and Marathon stops the surplus at once. It begins with
-// the instances that it doesn't count as healthy, and otherwise follows no order. An instance counts as healthy if Mesos
-// says so, or if its version has no check of any kind.
+// Marathon stops a surplus of instances at once. It begins with those that it doesn't count as healthy, and otherwise
+// follows no order. An instance counts as healthy if Mesos says so, or if its version has no check of any kind.
 
 import type { AppDefinition } from '#protocols/marathon/types';
 import { isRunByMesos } from '#protocols/marathon/upgrade-stall';
@@ -18,29 +17,31 @@ export interface Upgrade {
   /** The earlier versions whose tasks run. A version that can't be read is undefined. */
   oldVersions: readonly (CheckFields | undefined)[];
   newVersion: CheckFields;
-  /** Whether a running task of the new version passes a health check. */
-  hasPassingNewTask: boolean;
+  /** Whether a running instance of a pod's new version passes its health checks. */
+  hasPassingNewPod?: boolean;
+  /** Whether instances of an app wait for their first launch, and can't be wiped since their ids are unknown. */
+  hasUnknownInstances?: boolean;
 }
 
 /** The reason why Marathon may keep a task of the new version, and stop a healthy old one. */
-export type HealthyTaskRisk = 'oldTasksUncounted' | 'newVersionUnchecked' | 'newTasksCounted' | 'waitingInstancesKept';
+export type HealthyTaskRisk =
+  | 'newVersionUnchecked'
+  | 'newPodsCounted'
+  | 'waitingInstancesCounted'
+  | 'waitingInstancesKept';
 
 /** The event that may stop the tasks: this change, the rollback that may follow it, or a change that the user may make. */
 export type RiskOccasion = 'change' | 'rollback' | 'laterChange' | 'scaling';
 
 /** Returns undefined if the old tasks are safe. */
-export function decideHealthyTaskRisk({
-  oldVersions,
-  newVersion,
-  hasPassingNewTask,
-}: Upgrade): HealthyTaskRisk | undefined {
+export function decideHealthyTaskRisk(upgrade: Upgrade): HealthyTaskRisk | undefined {
+  const { oldVersions, newVersion, hasPassingNewPod, hasUnknownInstances } = upgrade;
   if (oldVersions.length === 0) return undefined;
-  // Tasks without a check always count, so they are safe unless a failed version, new or earlier, has no check either.
-  const areUncheckedTasksSafe = oldVersions.length === 1 && hasAnyCheck(newVersion);
-  const isSafe = (version: CheckFields) => hasMesosCheck(version) || (areUncheckedTasksSafe && !hasAnyCheck(version));
-  if (!oldVersions.every((version) => version && isSafe(version))) return 'oldTasksUncounted';
   if (!hasAnyCheck(newVersion)) return 'newVersionUnchecked';
-  return hasPassingNewTask && hasMesosCheck(newVersion) ? 'newTasksCounted' : undefined;
+  if (hasPassingNewPod) return 'newPodsCounted';
+  const countsAsHealthy = (version?: CheckFields) =>
+    version && (!hasAnyCheck(version) || version.healthChecks?.some(isRunByMesos));
+  return hasUnknownInstances && !oldVersions.every(countsAsHealthy) ? 'waitingInstancesCounted' : undefined;
 }
 
 /** A change of an app's number of instances. */
@@ -57,16 +58,10 @@ export function decideScalingRisk({ instances, isDuringUpgrade }: Scaling): Heal
   return running > 0 && after > 0 && (isDuringUpgrade || removesBesideWaiting) ? 'waitingInstancesKept' : undefined;
 }
 
-const hasPodCheck = ({ containers }: CheckFields): boolean =>
-  containers?.some(({ healthCheck }) => healthCheck) === true;
-
-function hasMesosCheck(version: CheckFields): boolean {
-  return hasPodCheck(version) || version.healthChecks?.some(isRunByMesos) === true;
-}
-
-function hasAnyCheck(version: CheckFields): boolean {
-  const { healthChecks, readinessChecks, check } = version;
-  return hasPodCheck(version) || Boolean(healthChecks?.length || readinessChecks?.length || check);
+function hasAnyCheck({ healthChecks, readinessChecks, check, containers }: CheckFields): boolean {
+  return Boolean(
+    healthChecks?.length || readinessChecks?.length || check || containers?.some((each) => each.healthCheck),
+  );
 }
 
 const occasionTexts: Record<RiskOccasion, string> = {
@@ -77,8 +72,8 @@ const occasionTexts: Record<RiskOccasion, string> = {
 };
 
 const riskTexts: Record<HealthyTaskRisk, readonly string[]> = {
-  oldTasksUncounted: [
-    "Marathon 1.11 stops surplus tasks at once, and can't tell which of them work.",
+  waitingInstancesCounted: [
+    'New instances wait for room, so Marathon 1.11 stops as many running tasks.',
     'A health check that Mesos runs, such as MESOS_HTTP, protects later upgrades.',
   ],
   newVersionUnchecked: [
@@ -89,9 +84,9 @@ const riskTexts: Record<HealthyTaskRisk, readonly string[]> = {
     'Marathon 1.11 stops running tasks first, and keeps those that wait to start.',
     'No health check prevents that, not even MESOS_HTTP.',
   ],
-  newTasksCounted: [
-    'New tasks pass their check, so Marathon 1.11 may keep them and stop old ones.',
-    'A check such as MESOS_HTTP only protects old tasks while the new ones fail it.',
+  newPodsCounted: [
+    'New instances pass their checks, so Marathon 1.11 may keep them and stop old ones.',
+    "A pod's checks only protect old instances while the new ones fail them.",
   ],
 };
 

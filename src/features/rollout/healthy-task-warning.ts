@@ -1,7 +1,8 @@
-// Warns before a change that may cost an app its healthy tasks. Every request passes here just before it is sent, and a
-// command that asks a question passes here before that too. Each app is named once, and a failed check stops no change.
+// Warns before a change that may cost an app its healthy tasks, where wiping the failed ones doesn't help. Every request
+// passes here just before it is sent, and a command that asks a question passes here before that too. Each app is named
+// once, and a failed check stops no change.
 
-import { countDesiredInstances, listAffectedIds, type Workload } from '#protocols/marathon/workload';
+import { countDesiredInstances, type Workload } from '#protocols/marathon/workload';
 import { fallBackTo, publishIgnoredError } from '#support/ignored-errors';
 import type { Progress } from '#support/logging/progress';
 import { groupBy } from '#support/values/group-by';
@@ -20,12 +21,11 @@ import {
 } from './healthy-task-risk.ts';
 import { readAffectedApps } from './internal/change-state.ts';
 import { listRunningInstances, predictUpgrade, readUpgrade } from './read-upgrade.ts';
-import type { BeforeSend } from './submit-once.ts';
 
 /** What the warning needs to know about a command or a call of the library. */
 export interface RiskCheck {
   progress: Pick<Progress, 'warn'>;
-  destination: Pick<Destination, 'marathon' | 'cluster' | 'appsAtRisk'>;
+  destination: Pick<Destination, 'marathon' | 'cluster' | 'appsAtRisk' | 'scheduledIds'>;
   /** Whether a failure of the change will be rolled back. */
   rollsBack?: boolean | undefined;
   signal?: AbortSignal;
@@ -50,8 +50,8 @@ interface AppAtRisk {
   occasion: RiskOccasion;
 }
 
-/** An ordinary embedded Marathon knows which tasks work, and keeps those. */
-function mayStopHealthyTasks({ cluster }: RiskCheck['destination']): boolean {
+/** A lenient embedded Marathon knows which tasks work, and keeps those. */
+export function mayStopHealthyTasks({ cluster }: RiskCheck['destination']): boolean {
   return !cluster || cluster.record.config.strict === true || runsUpstream(cluster.plan, 'marathon');
 }
 
@@ -74,21 +74,9 @@ export async function warnOfRiskyChange(
     await warnOfReplacements(check, () => findReplacements(check, request, before));
 }
 
-/** Makes `submitOnce` warn of each request, and then take the caller's own step before it is sent. */
-export function withRiskWarning(check: RiskCheck, beforeSend?: BeforeSend): BeforeSend {
-  return async (change, before) => {
-    await warnOfRiskyChange(check, change, before);
-    return beforeSend?.(change, before);
-  };
-}
-
-/** Warns of reverting a deployment of which only the id is known. */
-export function warnOfRiskyCancellation(check: RiskCheck, deploymentId: string): Promise<void> {
-  return warnOfReplacements(check, async () => {
-    const deployments = await check.destination.marathon.deployments();
-    const cancelled = deployments.filter(({ id }) => id === deploymentId);
-    return cancelled.flatMap(listAffectedIds).map((id) => ({ id }));
-  });
+/** Warns of reverting a deployment of these apps and pods. */
+export function warnOfRiskyCancellation(check: RiskCheck, ids: readonly string[]): Promise<void> {
+  return warnOfReplacements(check, async () => ids.map((id) => ({ id })));
 }
 
 /** Scaling also replaces an unfinished upgrade and stops its surplus, but begins no upgrade that could be rolled back. */
@@ -153,7 +141,7 @@ async function assessReplacement(
   { definition, instances, isScaling = false }: Replacement,
 ): Promise<AppAtRisk | undefined> {
   const { id } = workload;
-  const upgrade = await readUpgrade(destination.marathon, workload);
+  const upgrade = await readUpgrade(destination.marathon, workload, destination.scheduledIds?.get(id));
   const risk = decideHealthyTaskRisk(upgrade);
   if (risk) return { id, risk, occasion: 'change' };
   const before = countDesiredInstances(workload);

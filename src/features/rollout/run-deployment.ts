@@ -23,7 +23,6 @@ import { failIfClusterRemoved } from '../targets/removed-cluster.ts';
 import type { AppProgress } from './app-progress.ts';
 import { type AcceptedChange, type MarathonChange, toDeploymentResult } from './change.ts';
 import { isFailedDeployment } from './deployment-error.ts';
-import { withRiskWarning } from './healthy-task-warning.ts';
 import type { DeploymentWaitOptions } from './internal/deployment-state.ts';
 import type { DeploymentEnd } from './internal/events.ts';
 import { findInterruptedUpgrades } from './internal/interrupted-upgrades.ts';
@@ -32,6 +31,7 @@ import { type RollbackPreparation, rollBack } from './internal/rollback.ts';
 import type { DefinitionSnapshot } from './internal/rollback-plan.ts';
 import { createTimeToStop, type TimeToStop } from './internal/time-to-stop.ts';
 import { formatKillNotice, formatTimeLeft } from './internal/wait-notice.ts';
+import { withHealthyTasksKept, withScheduledIdsRecorded } from './keep-healthy-tasks.ts';
 import { withStartAdvice } from './start-advice.ts';
 import { submitWhenUnlocked, withNoteIfUnreachable } from './submit-when-unlocked.ts';
 import {
@@ -216,9 +216,9 @@ async function submitAndRecord(run: DeploymentRun, change: MarathonChange): Prom
   const { context, options } = run;
   const { ownDeployments } = run.destination;
   const { progress, signal } = context;
-  const check = { progress, signal, destination: run.destination, rollsBack: options.rollback };
-  const beforeSend = withRiskWarning(check, run.timeToStop.beforeSend);
-  const limits = { signal, deadline: deadlineOf(run), beforeSend };
+  const deadline = deadlineOf(run);
+  const guard = { progress, signal, deadline, destination: run.destination, rollsBack: options.rollback };
+  const limits = { signal, deadline, beforeSend: withHealthyTasksKept(guard, run.timeToStop.beforeSend) };
   const submission = submitWhenUnlocked(run.destination, change, options.force, limits);
   options.watch?.onSubmit(submission);
   run.deployment.onSubmit?.(submission);
@@ -263,7 +263,7 @@ async function submitAndWait(run: DeploymentRun): Promise<DeploymentOutcome> {
   const { marathon } = run.destination;
   const timeoutError = () => createNoResponseError('Marathon', run.options.timeoutSeconds * 1000);
   const earlierDeployments = await withDeadline(marathon.deployments(), run.deadline + graceMs, timeoutError);
-  const wait = createWait(marathon, createWaitOptions(run, run.deployment.apps));
+  const wait = createWait(withScheduledIdsRecorded(run.destination), createWaitOptions(run, run.deployment.apps));
   try {
     await waitForEventStream(wait);
     const state = await trackDeployment(wait, submitAndRecord(run, run.deployment.change));

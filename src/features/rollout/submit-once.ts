@@ -14,12 +14,12 @@ import { fallBackTo } from '#support/ignored-errors';
 import { hasTimedOut, isUnreachable, mayHaveBeenProcessed } from '../../clients/http.ts';
 import type { ChangeOptions, MarathonClient } from '../../clients/marathon.ts';
 import { mayBeStoredNote } from '../../clients/timeout.ts';
-import type { DeployedDefinitions } from '../../clients/workloads.ts';
-import { toAppDefinition } from '../definitions/responses.ts';
 import { type AcceptedChange, type ChangeRequest, sendChange } from './change.ts';
-import type { ChangeOutcome, ComparableChange, decideChangeOutcome } from './change-outcome.ts';
+import type { ChangeOutcome, decideChangeOutcome } from './change-outcome.ts';
 import { isRestart, pollIntervalMs, restartSettleMs, settleMs, takeoverMs } from './change-timing.ts';
-import { type ChangeStateWithLeader, readChangeState } from './internal/change-state.ts';
+import type { ChangeState } from './change-types.ts';
+import { type ChangeStateWithLeader, fetchComparableChange, readChangeState } from './internal/change-state.ts';
+import { assertUnlocked } from './internal/locks.ts';
 
 /** Other changes have the same result each time, so they are sent for as long as they are missing. */
 const maxLostRestarts = 3;
@@ -37,7 +37,7 @@ export interface SubmitLimits {
 /** Prepares for a change of the apps in `before`. It may return a function that undoes this if the change isn't stored. */
 export type BeforeSend = (
   change: ChangeRequest,
-  before: DeployedDefinitions | undefined,
+  before: ChangeState | undefined,
 ) => Promise<(() => Promise<unknown>) | undefined>;
 
 /** The state of the search for a change whose response was lost. */
@@ -60,6 +60,7 @@ interface Recovery {
 /**
  * Sends a change. If the response is lost, it returns the deployment that Marathon has started for the change, and only
  * sends the change again if Marathon doesn't have it.
+ * @throws DevclusterError MARATHON_CONFLICT, without sending it, if the change isn't forced and its apps are locked
  * @throws DevclusterError with `details.unanswered` if it stays unknown whether Marathon has stored the change
  */
 export async function submitOnce(
@@ -70,7 +71,8 @@ export async function submitOnce(
 ): Promise<AcceptedChange> {
   const { deadline = Number.POSITIVE_INFINITY } = limits;
   const before = await readChangeState(marathon, change).catch(fallBackTo(undefined));
-  const undoPreparation = await limits.beforeSend?.(change, before?.apps);
+  if (before && !(change.options?.force ?? options.force)) await assertUnlocked(marathon, change, before);
+  const undoPreparation = await limits.beforeSend?.(change, before);
   // If those requests were slow, the caller has already reported its timeout.
   if (performance.now() > deadline + graceMs) {
     await undoPreparation?.();
@@ -115,14 +117,6 @@ async function recoverChange(recovery: Recovery, limits: SubmitLimits): Promise<
   } while (isAwaited());
   if (recovery.response && 'result' in recovery.response) return recovery.response.result;
   throw createUnknownOutcomeError(recovery.error, note);
-}
-
-export async function fetchComparableChange(
-  marathon: MarathonClient,
-  change: ChangeRequest,
-): Promise<ComparableChange> {
-  if (change.kind !== 'restoreVersion') return change;
-  return { kind: 'putApp', app: toAppDefinition(await marathon.version(change.id, change.version)) };
 }
 
 async function observeChange({ marathon, change, before }: Recovery, decide: typeof decideChangeOutcome) {

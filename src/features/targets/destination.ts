@@ -33,6 +33,8 @@ export interface Destination {
   ownDeployments: OwnDeployments;
   /** The apps and pods whose healthy tasks may stop, as far as the user has been warned. */
   appsAtRisk?: Set<string>;
+  /** The ids of the instances that this command has seen waiting for their launch, by their apps. */
+  scheduledIds?: Map<string, Set<string>>;
   /** Undefined for a target. */
   cluster?: OpenCluster & { plan: ClusterPlan };
   /** Returns the sources from which secrets are reread before a check. If it is undefined, the store is up to date. */
@@ -70,6 +72,7 @@ export function createClusterDestination(
     mesos: async () => mesos,
     ownDeployments: trackOwnDeployments(join(statePaths(env).cluster(name).folder, 'deployments'), false),
     appsAtRisk: new Set(),
+    scheduledIds: new Map(),
     cluster: { plan, record, runtime },
     secretSources,
     listSecretValues: () => storedValues(createSecretStore(statePaths(env).cluster(name).secretsDir)),
@@ -126,6 +129,7 @@ export async function openTarget(context: OperationContext, target: NamedTarget)
     },
     ownDeployments: trackOwnDeployments(join(statePaths(context.env).root, '.deployments'), true),
     appsAtRisk: new Set(),
+    scheduledIds: new Map(),
     remote: !isThisMachine(url) || target.proxy !== undefined,
   };
 }

@@ -267,9 +267,9 @@ describe('behind a proxy that loses the response to every change', () => {
   });
 
   test.skipIf(skippedWithout('git', 'rollbacks behind a proxy')).each([
-    ['running', { cpus: 1000 }, 'DELETE'],
-    ['finished', { cmd: 'sleep 0.3; exit 3' }, 'PUT'],
-  ])('`deploy --rollback` undoes a %s deployment', async (name, fault, undoMethod) => {
+    ['running', { cpus: 1000 }, ['POST', 'DELETE']],
+    ['finished', { cmd: 'sleep 0.3; exit 3' }, ['PUT']],
+  ])('`deploy --rollback` undoes a %s deployment', async (name, fault, undoMethods) => {
     const { url, storedChanges } = await startLossyProxy(mesos.marathon.url, 'reset');
     const app = { id: `/lost-${name}`, cmd: 'exec sleep 1000', ...small };
     const { marathon, write, deploy } = await project(app.id, url);
@@ -278,7 +278,7 @@ describe('behind a proxy that loses the response to every change', () => {
     await write({ ...app, ...fault });
     expect(await failureOf(deploy({ rollback: true, stayUpMs: deadlineMs }))).toMatchObject({ code: 'ROLLED_BACK' });
     expect(await marathon.app(app.id)).toMatchObject(app);
-    expect(storedChanges).toEqual(['PUT', 'PUT', undoMethod]);
+    expect(storedChanges).toEqual(['PUT', 'PUT', ...undoMethods]);
   });
 });
 

@@ -12,7 +12,8 @@ import {
   launchIdOf,
   tasksOf,
 } from '../model/instance.ts';
-import { expungeInstance, publishCondition, putInstance, reschedule } from './instances.ts';
+import { holdLaunches } from '../model/rolling.ts';
+import { expungeInstance, instancesOf, publishCondition, putInstance, reschedule } from './instances.ts';
 import { currentTimestamp, type InstanceChange, type KillInFlight, type MarathonState } from './state.ts';
 import { scheduleTimer } from './timers.ts';
 
@@ -30,13 +31,28 @@ export function stopOrDecommissionInstances(marathon: MarathonState, instanceIds
 
 /** Kills tasks at a user's request. Each is relaunched in the same instance or, with `wipe`, in a new one. */
 export function replaceTasks(marathon: MarathonState, victims: readonly Instance[], wipe: boolean): void {
-  if (wipe)
-    decommissionInstances(
-      marathon,
-      victims.map(({ id }) => id),
-    );
-  else for (const { id } of victims) killInstance(marathon, id);
+  const forgotten = wipe ? victims.filter((instance) => forgetDuringUpgrade(marathon, instance)) : [];
+  const ids = victims.filter((instance) => !forgotten.includes(instance)).map(({ id }) => id);
+  if (wipe) decommissionInstances(marathon, ids);
+  else for (const id of ids) killInstance(marathon, id);
   for (const { appId } of victims) marathon.pending.scales.add(appId);
+}
+
+/**
+ * During an upgrade, a strict cluster wipes a new instance as upstream does: it forgets the instance at once, and launches
+ * no other until an old task ends.
+ * @returns false if the instance is left for an ordinary decommissioning
+ */
+function forgetDuringUpgrade(marathon: MarathonState, instance: Instance): boolean {
+  const { id, appId, appVersion, reservation } = instance;
+  const openAction = marathon.locks.get(appId)?.progress?.openActions.get(appId);
+  if (!openAction?.baseline?.upstream || reservation || appVersion !== openAction.action.app.version) return false;
+  openAction.baseline = holdLaunches(openAction.action.app, instancesOf(marathon, appId), openAction.baseline);
+  const launchId = launchIdOf(instance);
+  if (launchId !== undefined && !isScheduledOrTerminal(instance) && !marathon.unsent.delete(launchId))
+    for (const task of tasksOf(instance)) killTask(marathon, task.id, instance.placement?.agentId);
+  expungeInstance(marathon, id);
+  return true;
 }
 
 function endInstances(marathon: MarathonState, ids: readonly string[], goalOf: (instance: Instance) => Goal): void {

@@ -161,6 +161,7 @@ function killOne(context: ApiContext, request: HttpRequest): Promise<HttpResult>
 async function killMany(context: ApiContext, request: HttpRequest): Promise<HttpResult> {
   const { ids } = valueOrThrow(checkTaskIds(await readJsonBody(request)));
   const scheduler = context.scheduler();
+  const wipe = readBooleanParameter(request, 'wipe', false);
   const victims = new Map<string, Instance>();
   for (const id of ids) {
     const instanceId = parseTaskId(id)?.instanceId ?? (parseInstanceId(id) ? id : undefined);
@@ -169,7 +170,8 @@ async function killMany(context: ApiContext, request: HttpRequest): Promise<Http
         problems.badRequest(`Invalid task id '${id}'. [taskId ${id} no valid identifier (of class java.lang.String)]`),
       );
     const instance = scheduler.marathon.instances.get(instanceId);
-    if (instance && launchIdOf(instance) !== undefined) victims.set(instance.id, instance);
+    // A wipe also takes an instance that was never launched.
+    if (instance && (wipe || launchIdOf(instance) !== undefined)) victims.set(instance.id, instance);
   }
   return killTasks(request, scheduler, [...victims.values()], (tasks) => ({ tasks }));
 }

@@ -47,6 +47,8 @@ export interface RestartBaseline {
   readonly leftovers: ReadonlySet<string>;
   /** Is only set in a strict cluster. `recordReadyLaunches` keeps it current. */
   readonly upstream?: UpstreamKills | undefined;
+  /** The number of old instances when a new one was last wiped. Nothing is launched until there are fewer. */
+  readonly heldAtOldCount?: number;
 }
 
 const ids = (instances: readonly Instance[]) => instances.map(({ id }) => id);
@@ -178,6 +180,15 @@ export function recordReadyLaunches(input: RollingInput, baseline: RestartBaseli
   return { ...baseline, upstream: { ...upstream, readyLaunches } };
 }
 
+const countOld = (app: RunSpec, instances: readonly Instance[]) =>
+  instances.filter(({ appVersion }) => appVersion !== app.version).length;
+
+/** Makes a restart launch nothing until an old instance has gone. Without any, it would never go on, so it doesn't wait. */
+export function holdLaunches(app: RunSpec, instances: readonly Instance[], baseline: RestartBaseline): RestartBaseline {
+  const heldAtOldCount = countOld(app, instances);
+  return heldAtOldCount > 0 ? { ...baseline, heldAtOldCount } : baseline;
+}
+
 /**
  * Decides the next move of a `RestartApplication`. Apply the decision, and call this again after every change of an
  * instance. A strict cluster also kills what upstream might. It still makes its own moves, so it never stalls as upstream does.
@@ -189,7 +200,8 @@ export function decideRestart(input: RollingInput, baseline: RestartBaseline): D
   const ranks = new Map(upstream.queue.map((id, rank) => [id, rank]));
   const rankOf = ({ id }: Instance) => ranks.get(id) ?? ranks.size;
   const instances = input.instances.toSorted((a, b) => rankOf(a) - rankOf(b));
-  const decision = decideCautiousRestart({ ...input, instances }, baseline);
+  const isHeld = countOld(input.app, instances) === baseline.heldAtOldCount;
+  const decision = { ...decideCautiousRestart({ ...input, instances }, baseline), ...(isHeld && { start: 0 }) };
   const dueIds = new Set(listDueKills(upstream));
   // An instance with data keeps its id in the new version, so only the old ones are searched.
   const { old, spent } = partitionInstances(input);

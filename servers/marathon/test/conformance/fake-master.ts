@@ -83,7 +83,7 @@ function reservationOf({ reservation, reservations }: Resource): string | undefi
 }
 
 /** Reserved disk space is only kept in the form of volumes. */
-function applyToReserved(resources: Resource[], { reserve, create, unreserve }: Operation): Resource[] {
+export function applyToReserved(resources: Resource[], { reserve, create, unreserve }: Operation): Resource[] {
   const released = unreserve?.resources.map(reservationOf) ?? [];
   return [
     ...resources.filter((each) => !released.includes(reservationOf(each))),

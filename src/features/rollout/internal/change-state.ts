@@ -6,7 +6,9 @@ import { ifFound } from '#support/errors';
 import { fallBackTo } from '#support/ignored-errors';
 import type { MarathonClient } from '../../../clients/marathon.ts';
 import { type DeployedDefinitions, fetchDeployedDefinitions } from '../../../clients/workloads.ts';
+import { toAppDefinition } from '../../definitions/responses.ts';
 import type { ChangeRequest } from '../change.ts';
+import type { ComparableChange } from '../change-outcome.ts';
 import type { ChangeState } from '../change-types.ts';
 
 export interface ChangeStateWithLeader extends ChangeState {
@@ -31,6 +33,14 @@ export async function readAffectedApps(marathon: MarathonClient, change: ChangeR
   if (!isOfOneApp) return fetchDefinitionsWithin(marathon, roots);
   const app = await ifFound(marathon.app(roots[0]!));
   return new Map(app && [[app.id, app]]);
+}
+
+export async function fetchComparableChange(
+  marathon: MarathonClient,
+  change: ChangeRequest,
+): Promise<ComparableChange> {
+  if (change.kind !== 'restoreVersion') return change;
+  return { kind: 'putApp', app: toAppDefinition(await marathon.version(change.id, change.version)) };
 }
 
 /** Lists the apps, pods and groups that a request names. */

@@ -14,8 +14,7 @@ import { differencesOf } from '../../versions/differences.ts';
 import type { StoredVersion } from '../../versions/restore-plan.ts';
 import type { ChangeRequest } from '../change.ts';
 import { listExpectations } from '../change-outcome.ts';
-import { fetchComparableChange } from '../submit-once.ts';
-import { listRoots, selectWithin } from './change-state.ts';
+import { fetchComparableChange, listRoots, selectWithin } from './change-state.ts';
 
 /** `definition` is what the app or pod is sent, unless it is removed. */
 export type RequestAction = Action & { id: string; definition?: WorkloadDefinition | undefined };

@@ -15,7 +15,7 @@ import { withRestoredImages } from '../../versions/restore-images.ts';
 import { planRestore, type StoredVersion } from '../../versions/restore-plan.ts';
 import type { ChangeRequest } from '../change.ts';
 import { type FailedDeployment, isFailedDeployment } from '../deployment-error.ts';
-import { withRiskWarning } from '../healthy-task-warning.ts';
+import { withHealthyTasksKept } from '../keep-healthy-tasks.ts';
 import { planRemoval } from '../removal.ts';
 import { submitOnce } from '../submit-once.ts';
 import { applyChange } from '../wait.ts';
@@ -136,8 +136,9 @@ async function applyAndWait(
   const signal = AbortSignal.any([context.signal, stopWaiting.signal]);
   const { beforeSend, countStoppingMs, finish, leave } = createTimeToStop(context, destination);
   const options = { timeoutMs, countStoppingMs, signal, verification, onProgress };
-  const check = { progress: context.progress, destination };
-  const limits = { signal, deadline: performance.now() + timeoutMs, beforeSend: withRiskWarning(check, beforeSend) };
+  const deadline = performance.now() + timeoutMs;
+  const guard = { progress: context.progress, signal, deadline, destination };
+  const limits = { signal, deadline, beforeSend: withHealthyTasksKept(guard, beforeSend) };
   const send = () => submitOnce(destination.marathon, change, { purpose: 'rollback' }, limits);
   const outcome = await applyChange(destination.marathon, send, options).catch(async (failure: unknown) => {
     await leave();

@@ -41,7 +41,7 @@ export function createTimeToStop(
     async beforeSend(change, reading) {
       if (!cluster || !context.grantsTimeToStop) return undefined;
       // A failed reading doesn't show that no app has volumes, so nothing is sent without one.
-      const before = reading ?? (await readAffectedApps(marathon, change));
+      const before = reading?.apps ?? (await readAffectedApps(marathon, change));
       const idsWithVolumes = [...before].flatMap(([id, app]) => (declaredVolumes(app).length > 0 ? id : []));
       if (idsWithVolumes.length === 0) return undefined;
       const { planRequest } = await import('./request-actions.ts');

@@ -1,5 +1,5 @@
-import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { actOnNode, appOperations, podOperations } from '../../../../src/console/data/actions.ts';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { actOnNode, appOperations, podOperations, undoDeployment } from '../../../../src/console/data/actions.ts';
 
 const abort = () => Promise.reject(new TypeError('Failed to fetch'));
 
@@ -86,10 +86,11 @@ it("refuses a pod's restart that would undo its pending suspension", async () =>
   expect(sent).toHaveLength(1);
 });
 
-it('sends a change although the read before it gets no response', async () => {
-  vi.stubGlobal('fetch', async (_: string, { method }: RequestInit) =>
-    method === 'GET' ? new Promise(() => {}) : acceptRestart(),
-  );
+it('sends a change although the read of its app gets no response', async () => {
+  vi.stubGlobal('fetch', async (path: string, { method }: RequestInit) => {
+    if (path.endsWith('deployments')) return Response.json([]);
+    return method === 'GET' ? new Promise(() => {}) : acceptRestart();
+  });
   expect(await restart()).toBe('done');
   expect(restarts).toBe(1);
 });
@@ -121,4 +122,48 @@ it('finds an action on a node in the node’s state', async () => {
   });
   expect(await runToEnd(actOnNode('node-2', 'pause'))).toBe('done');
   expect(sent).toHaveLength(1);
+});
+
+describe('during a failed upgrade', () => {
+  /** @returns the changes that were sent */
+  function serveUpgrade(affectedApps: string[]): string[] {
+    const sent: string[] = [];
+    const tasks = [
+      { id: 'old', state: 'TASK_RUNNING', version: '1' },
+      { id: 'new', state: 'TASK_FAILED' },
+    ];
+    const app = { id: '/web', instances: 1, version: '2', versionInfo: { lastConfigChangeAt: '2' }, tasks };
+    const responses: Record<string, object> = {
+      cluster: { isStrict: true },
+      info: { version: '1.11.24' },
+      deployments: [{ id: 'failed', affectedApps, currentActions: [], steps: [] }],
+      queue: { queue: [] },
+    };
+    vi.stubGlobal('fetch', async (path: string, { method, body = '' }: RequestInit) => {
+      if (method === 'GET') return Response.json(responses[path.split('/').at(-1)!] ?? { app });
+      sent.push(`${path.split('/v2/')[1]} ${body}`.trim());
+      if (path.includes('wipe')) tasks.pop();
+      return Response.json({ version: '3' });
+    });
+    return sent;
+  }
+  const wipe = 'tasks/delete?wipe=true {"ids":["new"]}';
+
+  it('wipes the failed tasks, and forces the first request', async () => {
+    const sent = serveUpgrade(['/web']);
+    expect(await restart()).toBe('done');
+    expect(sent).toEqual([wipe, 'apps/web/restart?force=true']);
+  });
+
+  it('wipes them before Undo', async () => {
+    const sent = serveUpgrade(['/web']);
+    expect(await runToEnd(undoDeployment('failed', ['/web']))).toBe('done');
+    expect(sent).toEqual([wipe, expect.stringMatching(/^deployments\/failed/)]);
+  });
+
+  it('sends nothing if the deployment locks other apps too', async () => {
+    const sent = serveUpgrade(['/web', '/db']);
+    await expect(appOperations('/web').restart(false)).rejects.toMatchObject({ status: 409, lockedBy: ['failed'] });
+    expect(sent).toEqual([]);
+  });
 });

@@ -17,7 +17,12 @@ import { createScriptedMarathon, healthyApp } from '../scripted-marathon.ts';
 const [v1, v2] = ['2026-01-01T00:00:00.000Z', '2026-01-02T00:00:00.000Z'];
 const checkedBy = (protocol: string) => ({ healthChecks: [{ protocol, portIndex: 0 }] });
 const [http, mesosHttp] = [checkedBy('HTTP'), checkedBy('MESOS_HTTP')];
-const task = (version: string, alive = false) => ({ version, state: 'TASK_RUNNING', healthCheckResults: [{ alive }] });
+const task = (version: string, alive = false) => ({
+  id: `task-${version}`,
+  version,
+  state: 'TASK_RUNNING',
+  healthCheckResults: [{ alive }],
+});
 const restart: ChangeRequest = { kind: 'restartApp', id: '/shop' };
 const fix = { id: '/shop', cmd: 'fixed', instances: 2 };
 const warning = expect.stringMatching(/^\/shop: healthy tasks may stop.*MESOS_HTTP/s);
@@ -26,12 +31,15 @@ interface Scenario {
   old?: object;
   current?: object;
   tasks?: object[];
+  /** How many instances wait for room. */
+  queued?: number;
   client?: object;
   cluster?: object;
 }
 
-/** Stubs a target on which the upgrade of /shop from `v1` to `v2` has failed. `log` has the warnings and the requests. */
-function createScenario({ old = http, current = old, tasks = [task(v1, true)], client, cluster }: Scenario = {}) {
+/** Stubs a target on which the upgrade of /shop from `v1` to `v2` has found no room. `log` has the warnings and the requests. */
+function createScenario(scenario: Scenario = {}) {
+  const { old = http, current = old, tasks = [task(v1, true)], queued = 1, client, cluster } = scenario;
   const log: string[] = [];
   const earlier = { id: '/shop', cmd: 'serve', instances: 2, version: v1, ...old } as AppJson;
   const versions = { version: v2, versionInfo: { lastConfigChangeAt: v2, lastScalingAt: v2 } };
@@ -47,7 +55,9 @@ function createScenario({ old = http, current = old, tasks = [task(v1, true)], c
     appsWithTasks: async () => [app],
     pods: async () => [],
     version: async () => earlier,
-    deployments: async () => [{ id: 'failed', affectedApps: ['/shop'] }],
+    info: async () => ({ version: '1.11.24' }),
+    queue: async () => [{ app, count: queued }],
+    deployments: async () => [{ id: 'failed', affectedApps: ['/shop'], currentActions: [] }],
     restartApp: accept,
     cancelDeployment: accept,
     ...client,
@@ -66,12 +76,10 @@ describe('replacing an unfinished upgrade', () => {
   it.each<[string, Scenario]>([
     ['an HTTP check', {}],
     ['a TCP check', { old: checkedBy('TCP') }],
-    ['no check', { old: {} }],
+    ['no check', { old: {}, queued: 0 }],
     ['a readiness check', { old: { readinessChecks: [{}] } }],
     ['a check of Mesos in the failed version only', { current: mesosHttp }],
-    ['a first check of Mesos that passes for now', { old: {}, current: mesosHttp, tasks: [task(v1), task(v2, true)] }],
     ['a failed version that has dropped its check', { old: mesosHttp, current: {} }],
-    ['a failed version that passes its check for now', { old: mesosHttp, tasks: [task(v1, true), task(v2, true)] }],
     ['an unreadable old version', { old: mesosHttp, client: { version: () => Promise.reject(new Error('gone')) } }],
   ])('warns of an app with %s', async (_, scenario) => {
     expect(await createScenario(scenario).warnOf(restart)).toEqual([warning]);
@@ -79,6 +87,8 @@ describe('replacing an unfinished upgrade', () => {
 
   it.each<[string, Scenario]>([
     ['a MESOS_HTTP check', { old: mesosHttp, tasks: [task(v1, true), task(v2)] }],
+    ['no waiting instance', { queued: 0, tasks: [task(v1, true), task(v2)] }],
+    ['a crashed task in the queue', { tasks: [task(v1, true), { id: 'crashed', state: 'TASK_FAILED' }] }],
     ['a COMMAND check', { old: checkedBy('COMMAND') }],
     ['an HTTP check in the failed version only', { old: mesosHttp, current: http, tasks: [task(v1), task(v2, true)] }],
     ['no check before the failed version', { old: {}, current: http, tasks: [task(v1), task(v2)] }],
@@ -111,6 +121,12 @@ describe('replacing an unfinished upgrade', () => {
     const plan = { nodes: [{ units: [{ services: [{ component: 'marathon', engine }] }] }] };
     const cluster = { record: { config: { strict } }, plan };
     expect(await createScenario({ cluster }).warnOf(restart)).toEqual(expected);
+  });
+
+  it('is silent if the ids of the waiting instances are known', async () => {
+    const { destination, warnOf } = createScenario();
+    destination.scheduledIds = new Map([['/shop', new Set(['shop.instance-1'])]]);
+    expect(await warnOf(restart)).toEqual([]);
   });
 
   it('names an app only once', async () => {
@@ -164,8 +180,8 @@ describe('scaling an app with a MESOS_HTTP check', () => {
 
 describe('an upgrade that may be rolled back', () => {
   it.each([
-    ['keeps an HTTP check', http, http, [expect.stringContaining('is rolled back')]],
-    ['drops its check', mesosHttp, {}, [warning]],
+    ['keeps an HTTP check', http, http, []],
+    ['drops its check', mesosHttp, {}, [expect.stringContaining('is rolled back')]],
     ['keeps a MESOS_HTTP check', mesosHttp, mesosHttp, []],
     ['adds its first check', {}, mesosHttp, []],
   ])('is judged before it begins if it %s', async (_, current, checks, expected) => {
@@ -191,10 +207,10 @@ describe('an upgrade that may be rolled back', () => {
     const { events, appsWithTasks, queue } = restored.client;
     const cancelDeployment = () => {
       log.push('sent');
-      Object.assign(marathon, { appsWithTasks, deployments: async () => [] });
+      Object.assign(marathon, { appsWithTasks, queue, deployments: async () => [] });
       return restored.accept(['/shop']);
     };
-    Object.assign(marathon, { events, queue, cancelDeployment });
+    Object.assign(marathon, { events, cancelDeployment });
     const details = { deployment: 'failed', apps: ['/shop'] };
     const failure = new DevclusterError('deployment', 'DEPLOYMENT_FAILED', 'It fails', { details });
     const options = { before: new Map([['/shop', earlier]]), timeoutMs: Number.POSITIVE_INFINITY, stayUpMs: 0 };
@@ -208,12 +224,12 @@ describe('the warning', () => {
 
   it("precedes a deployment's request", async () => {
     const { context, destination, log } = createScenario();
-    await runDeployment(context, destination, deployment, { timeoutSeconds: 3600, wait: false });
+    await runDeployment(context, destination, deployment, { timeoutSeconds: 3600, wait: false, force: true });
     expect(log).toEqual([warning, 'sent']);
   });
 
   it.each<[string, (client: MarathonClient) => Promise<unknown>, unknown[]]>([
-    ['precedes a restart', (client) => client.restartApp('/shop'), [warning, 'sent']],
+    ['precedes a restart', (client) => client.restartApp('/shop', { force: true }), [warning, 'sent']],
     ['precedes a cancellation', (client) => client.cancelDeployment('failed'), [warning, 'sent']],
     ['skips a forced cancellation', (client) => client.cancelDeployment('failed', { force: true }), ['sent']],
   ])('%s by the library', async (_, call, expected) => {
@@ -233,5 +249,82 @@ describe('the warning', () => {
     const command = { ...context, options: {}, globals: {}, output: { json: true }, targetChoice };
     await expect(run(command as never, { ...destination, remote: true })).rejects.toThrow('about to ask');
     expect(log).toEqual([warning]);
+  });
+});
+
+describe('a request for an app with a failed upgrade', () => {
+  function createUpgrade(scenario: Scenario = {}) {
+    const tasks = [task(v1, true), task(v2)];
+    const created = createScenario({ tasks, queued: 0, ...scenario });
+    const wipeTasks = async (ids: string[]) => {
+      created.log.push(`wiped ${ids}`);
+      tasks.pop();
+    };
+    const send = created.marathon.restartApp;
+    const senders = { putApp: send, patchApp: send, removeApp: send, putGroup: send, group: async () => ({}) };
+    Object.assign(created.marathon, { wipeTasks, ...senders }, scenario.client);
+    return { ...created, client: withChangeRecovery(created.marathon, undefined, created.check) };
+  }
+  const force = { force: true };
+  const wiped = `wiped task-${v2}`;
+
+  it.each<[string, (client: MarathonClient) => Promise<unknown>, unknown[]]>([
+    ['a definition', (client) => client.putApp(fix, force), [wiped, 'sent']],
+    ['a restart', (client) => client.restartApp('/shop', force), [wiped, 'sent']],
+    ['a cancellation', (client) => client.cancelDeployment('failed'), [wiped, 'sent']],
+    ['no change', (client) => client.patchApp('/shop', { cmd: 'crash' }, force), ['sent']],
+    ['a removal', (client) => client.removeApp('/shop', force), ['sent']],
+    ['scaling', (client) => client.patchApp('/shop', { instances: 3 }, force), [warning, 'sent']],
+  ])('knows whether %s needs a wipe', async (_, call, expected) => {
+    const { client, log } = createUpgrade();
+    await call(client);
+    expect(log).toEqual(expected);
+  });
+
+  it.each<[string, (client: MarathonClient) => Promise<unknown>]>([
+    ['a definition', (client) => client.putApp(fix)],
+    ['a group', (client) => client.putGroup({ id: '/', apps: [fix] })],
+    ['scaling', (client) => client.patchApp('/shop', { instances: 3 })],
+    ['a restart', (client) => client.restartApp('/shop')],
+    ['a removal', (client) => client.removeApp('/shop')],
+  ])("doesn't send %s without force", async (_, call) => {
+    const { client, log } = createUpgrade();
+    const conflict = { code: 'MARATHON_CONFLICT', details: { deployments: [{ id: 'failed' }] } };
+    await expect(call(client)).rejects.toMatchObject(conflict);
+    expect(log).toEqual([]);
+  });
+
+  it('sends what changes nothing without force', async () => {
+    const { client, log } = createUpgrade();
+    await client.patchApp('/shop', { cmd: 'crash' });
+    expect(log).toEqual(['sent']);
+  });
+
+  const volumes = [{ containerPath: 'data', mode: 'RW', persistent: { size: 5 } }];
+  const withVolume = { ...http, container: { type: 'MESOS', volumes } };
+  it.each<[string, Scenario]>([
+    ['the new version has a volume', { current: withVolume }],
+    ['the old version has a volume', { old: withVolume, current: http }],
+    ['an ended task has a volume', { tasks: [task(v1, true), { state: 'TASK_FAILED', localVolumes: [{}] }] }],
+    ['Marathon has another version', { client: { info: async () => ({ version: '1.8.222' }) } }],
+    ['the deployment has ended', { client: { deployments: async () => [] } }],
+  ])('wipes nothing if %s', async (_, scenario) => {
+    const { client, log } = createUpgrade(scenario);
+    await client.restartApp('/shop', force);
+    expect(log).toEqual(['sent']);
+  });
+
+  it.each(['wipeTasks', 'version'])('sends nothing more if %s fails, and says what runs', async (name) => {
+    const { client, log } = createUpgrade({ client: { [name]: () => Promise.reject(new Error('forbidden')) } });
+    const message = expect.stringMatching(/forbidden\n\/shop has 1 of 2 healthy tasks/);
+    await expect(client.restartApp('/shop', force)).rejects.toMatchObject({ code: 'UPGRADE_NOT_REPLACED', message });
+    expect(log).toEqual([]);
+  });
+
+  it('sends nothing if an old task is still stopping at the timeout', async () => {
+    const { marathon, check, log } = createUpgrade({ tasks: [task(v1, true), task(v1, true), task(v2, true)] });
+    const client = withChangeRecovery(marathon, undefined, { ...check, deadline: 0 });
+    await expect(client.restartApp('/shop', force)).rejects.toMatchObject({ code: 'UPGRADE_NOT_REPLACED' });
+    expect(log).toEqual([]);
   });
 });

@@ -36,7 +36,7 @@ async function prepareChanges(
   const before = new Map([[id, app]]);
   for (const change of changes) {
     const timeToStop = createTimeToStop({ ...context, grantsTimeToStop }, destination);
-    await (await timeToStop.beforeSend(change, before))?.();
+    await (await timeToStop.beforeSend(change, before && { apps: before, deployments: [] }))?.();
   }
   return { context, destination, before, warnings };
 }

@@ -1,0 +1,136 @@
+// Prepares the change that replaces a failed upgrade, so that Marathon 1.11 keeps the healthy tasks. The commands, the
+// library and the console's page all use this.
+//
+// The failed version's tasks are wiped while its deployment still holds the lock. Marathon forgets them at once, and
+// launches no others until an old task ends. If the change never follows, the old tasks keep running. Neither a plain kill
+// nor a forced cancellation will do, since both start Marathon's scale check, which stops running tasks first.
+
+import { sleep } from '#support/async/retry';
+import { DevclusterError, messageOf } from '#support/errors';
+import type { AppInfo, AppJson, DeploymentInfo, MarathonInfo } from '../marathon/types.ts';
+import { findSurplus, type UpgradeState } from '../marathon/upgrade-surplus.ts';
+import { listTasks } from '../marathon/workload.ts';
+
+export interface UpgradeEffects {
+  info(): Promise<MarathonInfo>;
+  deployments(): Promise<DeploymentInfo[]>;
+  queue(): Promise<UpgradeState['queue']>;
+  /** Fetches the app with its tasks. The result is undefined if there is no such app. */
+  findApp(id: string): Promise<AppInfo | undefined>;
+  version(id: string, version: string): Promise<AppJson>;
+  /** Sends `POST /v2/tasks/delete?wipe=true`, which also destroys the tasks' persistent volumes. */
+  wipeTasks(ids: readonly string[]): Promise<unknown>;
+}
+
+export interface WipeOptions {
+  /** On the clock of `performance.now()`. */
+  deadline: number;
+  signal?: AbortSignal | undefined;
+  /** Whether a request got no response, so that the next reading has to show what it did. */
+  isUnanswered?(error: unknown): boolean;
+  /** The ids of the instances that events have shown as scheduled, by their apps. */
+  scheduledIds?: ReadonlyMap<string, ReadonlySet<string>> | undefined;
+}
+
+/** The state of the work on one app. */
+interface AppWipe extends WipeOptions {
+  effects: UpgradeEffects;
+  id: string;
+  /** The tasks that a wipe was sent for. None is sent again, even if the response was lost. */
+  wipedIds: Set<string>;
+  wipeCount: number;
+  /** Since when only instances in the launch queue have been too many. */
+  queuedSince?: number | undefined;
+  /** The latest reading. */
+  app?: AppInfo | undefined;
+}
+
+const pollIntervalMs = 200;
+/** An instance that has room gets its task, and so its id, within this time. Any other is left in the queue. */
+const launchWaitMs = 3000;
+/** Marathon 1.11 launches new tasks once for each old one that ends. A lenient embedded one does so after every wipe. */
+const maxExtraWipes = 3;
+
+/**
+ * Wipes the failed tasks of the apps whose upgrades are unfinished, and waits for the old tasks that are stopping.
+ * @param ids the apps that the next change replaces
+ * @returns the apps that have lost tasks
+ * @throws DevclusterError UPGRADE_NOT_REPLACED, after which the change must not be sent
+ */
+export async function wipeFailedUpgrades(
+  effects: UpgradeEffects,
+  ids: readonly string[],
+  options: WipeOptions,
+): Promise<string[]> {
+  const wipes = ids.map((id): AppWipe => ({ ...options, effects, id, wipedIds: new Set(), wipeCount: 0 }));
+  try {
+    if (ids.length === 0 || !/^v?1\.11\./.test((await effects.info()).version)) return [];
+    const keepTrying = (error: unknown) =>
+      options.isUnanswered?.(error) && performance.now() < options.deadline ? false : Promise.reject(error);
+    // All apps are read in every round, since one may get new tasks while another is waited for.
+    while (!(await advanceWipes(effects, wipes).catch(keepTrying))) {
+      if (performance.now() > options.deadline)
+        throw new Error('more tasks than its instances still run at the timeout');
+      await sleep(pollIntervalMs, options.signal);
+    }
+  } catch (error) {
+    throw options.signal?.aborted ? error : createUnreplacedError(wipes, error);
+  }
+  return wipes.filter(({ wipeCount }) => wipeCount > 0).map(({ id }) => id);
+}
+
+/** @returns whether the change may be sent now */
+async function advanceWipes(effects: UpgradeEffects, wipes: readonly AppWipe[]): Promise<boolean> {
+  const results: boolean[] = [];
+  for (const wipe of wipes) {
+    // The queue is read before the tasks, so that an instance that is launched meanwhile isn't missed. The deployments are
+    // read last, since a task that gets ready before the wipe costs an old one.
+    const queue = await effects.queue();
+    wipe.app = await effects.findApp(wipe.id);
+    const state = wipe.app && { app: wipe.app, queue, deployments: await effects.deployments() };
+    results.push(!state || (await advanceWipe(wipe, { ...state, scheduledIds: wipe.scheduledIds?.get(wipe.id) })));
+  }
+  return results.every(Boolean);
+}
+
+async function advanceWipe(wipe: AppWipe, state: UpgradeState): Promise<boolean> {
+  const surplus = findSurplus(state);
+  if (!surplus || wipe.wipeCount > state.app.instances + maxExtraWipes) return true;
+  if (await mayHaveVolumes(wipe.effects, state.app)) return true;
+  const taskIds = surplus.failedTaskIds.filter((id) => !wipe.wipedIds.has(id));
+  if (taskIds.length > 0) {
+    wipe.signal?.throwIfAborted();
+    for (const id of taskIds) wipe.wipedIds.add(id);
+    wipe.wipeCount++;
+    await wipe.effects.wipeTasks(taskIds);
+  }
+  if (taskIds.length > 0 || surplus.hasExtraTasks) {
+    wipe.queuedSince = undefined;
+    return false;
+  }
+  wipe.queuedSince ??= performance.now();
+  return !surplus.hasExtraInstances || performance.now() - wipe.queuedSince >= launchWaitMs;
+}
+
+/** Whether any version that still has instances has a persistent volume. Such an app has no surplus. */
+async function mayHaveVolumes(effects: UpgradeEffects, app: AppInfo): Promise<boolean> {
+  const { id, tasks = [] } = app;
+  const hasVolume = ({ container }: AppJson) => container?.volumes?.some((volume) => 'persistent' in volume) === true;
+  // A task that has ended names no version, but still names its volumes.
+  if (hasVolume(app) || tasks.some(({ localVolumes }) => localVolumes?.length)) return true;
+  const versions = new Set(tasks.flatMap(({ version }) => (version && version !== app.version ? version : [])));
+  return (await Promise.all([...versions].map((version) => effects.version(id, version)))).some(hasVolume);
+}
+
+function createUnreplacedError(wipes: readonly AppWipe[], cause: unknown): DevclusterError {
+  const states = wipes.flatMap(({ id, app }) => {
+    const working = app && listTasks(app).filter((task) => task.state === 'TASK_RUNNING' && task.isHealthy !== false);
+    return working ? `${id} has ${working.length} of ${app.instances} healthy tasks, and its upgrade goes on.` : [];
+  });
+  const ids = wipes.map(({ id }) => id).join(', ');
+  const message = `The change wasn't sent, since it could stop healthy tasks of ${ids}: ${messageOf(cause)}`;
+  return new DevclusterError('deployment', 'UPGRADE_NOT_REPLACED', [message, ...states].join('\n'), {
+    hint: 'Try again. If old tasks are slow to stop, use a longer timeout.',
+    cause,
+  });
+}

@@ -1,0 +1,28 @@
+import type { ConsoleCluster } from '#protocols/devcluster/console';
+import { type UpgradeEffects, wipeFailedUpgrades } from '#protocols/operations/failed-upgrades';
+import type { DevclusterError } from '#support/errors';
+import { mayStopHealthyTasks } from '../model/upgrade-risk.ts';
+import { readDeployments, readInfo, readQueue, readSomeApps, readVersion } from './marathon.ts';
+import { getJson, RequestError, sendChangeCall } from './requests.ts';
+
+const effects: UpgradeEffects = {
+  info: readInfo,
+  deployments: readDeployments,
+  queue: readQueue,
+  findApp: async (id) => (await readSomeApps([id])).get(id),
+  version: readVersion,
+  wipeTasks: (ids) => sendChangeCall({ method: 'POST', path: 'marathon/v2/tasks/delete?wipe=true', body: { ids } }),
+};
+
+/** A button waits this long for old tasks that are stopping. */
+const timeoutMs = 50_000;
+
+/** Keeps the healthy tasks of apps whose unfinished upgrades the next change replaces. @throws RequestError */
+export async function keepHealthyTasks(ids: readonly string[]): Promise<void> {
+  if (ids.length === 0 || !mayStopHealthyTasks(await getJson<ConsoleCluster>('cluster'))) return;
+  await wipeFailedUpgrades(effects, ids, { deadline: performance.now() + timeoutMs }).catch(
+    ({ message, code }: DevclusterError) => {
+      throw new RequestError(409, message, { code, hint: 'Try again.' });
+    },
+  );
+}

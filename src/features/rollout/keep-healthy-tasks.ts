@@ -1,0 +1,95 @@
+// The steps before each request that keep Marathon 1.11 from stopping healthy tasks, or that warn where nothing can.
+
+import type { DeploymentInfo, MarathonEvent } from '#protocols/marathon/types';
+import { wipeFailedUpgrades } from '#protocols/operations/failed-upgrades';
+import { ifFound } from '#support/errors';
+import type { Progress } from '#support/logging/progress';
+import { isUnreachable } from '../../clients/http.ts';
+import type { MarathonClient } from '../../clients/marathon.ts';
+import type { Destination } from '../targets/destination.ts';
+import type { ChangeRequest } from './change.ts';
+import type { ChangeState } from './change-types.ts';
+import {
+  mayStopHealthyTasks,
+  type RiskCheck,
+  warnOfRiskyCancellation,
+  warnOfRiskyChange,
+} from './healthy-task-warning.ts';
+import type { BeforeSend } from './submit-once.ts';
+
+export interface TaskGuard extends RiskCheck {
+  progress: Pick<Progress, 'warn'> & Partial<Pick<Progress, 'note'>>;
+  /** On the clock of `performance.now()`. */
+  deadline?: number;
+}
+
+/** This limits the wait for stopping tasks if the caller has no timeout. */
+const defaultTimeoutMs = 300_000;
+
+/** Makes `submitOnce` protect the healthy tasks from each request, and then take the caller's own step before it is sent. */
+export function withHealthyTasksKept(guard: TaskGuard, beforeSend?: BeforeSend): BeforeSend {
+  return async (change, before) => {
+    await warnOfRiskyChange(guard, change, before?.apps);
+    if (before) await wipeUpgradesOf(guard, await listReplacedUpgrades(guard, change, before));
+    return beforeSend?.(change, before);
+  };
+}
+
+/** Protects the healthy tasks from the reversal of a deployment of which only the id is known. */
+export async function prepareCancellation(guard: TaskGuard, deploymentId: string): Promise<void> {
+  if (!mayStopHealthyTasks(guard.destination)) return;
+  const deployment = (await guard.destination.marathon.deployments()).find(({ id }) => id === deploymentId);
+  if (!deployment) return;
+  const apps = [...deployment.affectedApps, ...(deployment.affectedPods ?? [])];
+  await warnOfRiskyCancellation(guard, apps);
+  await wipeUpgradesOf(guard, deployment.affectedApps);
+}
+
+/** Lists the apps with a listed deployment whose tasks the request replaces. */
+async function listReplacedUpgrades(
+  { destination }: TaskGuard,
+  request: ChangeRequest,
+  { apps, deployments }: ChangeState,
+): Promise<string[]> {
+  const listApps = (list: readonly DeploymentInfo[]) => list.flatMap(({ affectedApps }) => affectedApps);
+  const lockedIds = listApps(deployments).filter((id) => apps.has(id));
+  if (lockedIds.length === 0 || !mayStopHealthyTasks(destination)) return [];
+  // A cancellation also replaces the tasks after a restart, which has changed no field.
+  if (request.kind === 'cancelDeployment')
+    return listApps(deployments.filter(({ id }) => id === request.id)).filter((id) => request.restores.has(id));
+  const { planRequest } = await import('./internal/request-actions.ts');
+  const actions = await planRequest(destination.marathon, request, apps);
+  return actions.filter(({ id, kind }) => kind === 'replace' && lockedIds.includes(id)).map(({ id }) => id);
+}
+
+async function wipeUpgradesOf(guard: TaskGuard, ids: readonly string[]): Promise<void> {
+  const { destination, progress, signal, deadline = performance.now() + defaultTimeoutMs } = guard;
+  const { marathon, scheduledIds } = destination;
+  const effects = { ...marathon, findApp: (id: string) => ifFound(marathon.app(id)) };
+  for (const id of await wipeFailedUpgrades(effects, ids, {
+    deadline,
+    signal,
+    scheduledIds,
+    isUnanswered: isUnreachable,
+  }))
+    progress.note?.(`  ${id}: its unfinished upgrade's tasks are removed first, so that the healthy ones stay`);
+}
+
+/** Returns a client whose event streams tell the destination which instances wait for their launch. */
+export function withScheduledIdsRecorded({ marathon, scheduledIds }: Destination): MarathonClient {
+  const record = (event: MarathonEvent) => {
+    if (event.eventType !== 'instance_changed_event') return;
+    const ids = scheduledIds?.get(event.runSpecId) ?? new Set();
+    if (event.condition === 'Scheduled') scheduledIds?.set(event.runSpecId, ids.add(event.instanceId));
+    else ids.delete(event.instanceId);
+  };
+  return {
+    ...marathon,
+    async *events(signal, types) {
+      for await (const event of marathon.events(signal, types)) {
+        record(event);
+        yield event;
+      }
+    },
+  };
+}
