@@ -75,7 +75,8 @@ async function sendPastOwnLocks({ id, effect, path, ...call }: WorkloadChange, f
     const { status, body } = problems.locked(locks.map((each) => each.id));
     throw new RequestError(status, body.message, body);
   }
-  if (locks.length > 0 && (effect.kind === 'putApp' || effect.kind === 'restartApp')) await keepHealthyTasks([id]);
+  const isReplaced = effect.kind === 'putApp' || effect.kind === 'restartApp';
+  await keepHealthyTasks(locks.flatMap(({ affectedApps }) => affectedApps).filter((each) => each !== id || isReplaced));
   return submitOnce({
     ...call,
     body: effect.kind === 'patchApp' ? await preparePatch(id, effect.fields) : call.body,
@@ -205,8 +206,14 @@ export function killTask(appId: string, taskId: string, force: boolean): Promise
   });
 }
 
+/** The deployment is read again, since a later one of the same apps must keep its tasks. */
+async function prepareCancellation(id: string): Promise<void> {
+  await keepHealthyTasks((await readDeployments()).find((each) => each.id === id)?.affectedApps ?? []);
+}
+
 /** Cancels a deployment without undoing what it has done. */
-export function stopDeployment(id: string): Promise<unknown> {
+export async function stopDeployment(id: string): Promise<unknown> {
+  await prepareCancellation(id);
   return submitOnce({
     name: 'stopping the deployment',
     method: 'DELETE',
@@ -220,9 +227,7 @@ export function stopDeployment(id: string): Promise<unknown> {
  * @param affectedIds the deployment's apps and pods
  */
 export async function undoDeployment(id: string, affectedIds: readonly string[]): Promise<{ version: string }> {
-  // A later deployment of the same apps must keep its tasks, since Marathon will respond with 404.
-  const undone = (await readDeployments()).find((each) => each.id === id);
-  await keepHealthyTasks(undone?.affectedApps ?? []);
+  await prepareCancellation(id);
   const result = await submitOnce({
     name: 'undoing the deployment',
     method: 'DELETE',

@@ -2,7 +2,7 @@ import type { ConsoleCluster } from '#protocols/devcluster/console';
 import { type UpgradeEffects, wipeFailedUpgrades } from '#protocols/operations/failed-upgrades';
 import type { DevclusterError } from '#support/errors';
 import { mayStopHealthyTasks } from '../model/upgrade-risk.ts';
-import { readDeployments, readInfo, readQueue, readSomeApps, readVersion } from './marathon.ts';
+import { readDeployments, readInfo, readQueue, readSomeApps, readVersion, unlessMissing } from './marathon.ts';
 import { getJson, RequestError, sendChangeCall } from './requests.ts';
 
 const effects: UpgradeEffects = {
@@ -10,7 +10,7 @@ const effects: UpgradeEffects = {
   deployments: readDeployments,
   queue: readQueue,
   findApp: async (id) => (await readSomeApps([id])).get(id),
-  version: readVersion,
+  findVersion: (id, version) => unlessMissing(readVersion(id, version), undefined),
   wipeTasks: (ids) => sendChangeCall({ method: 'POST', path: 'marathon/v2/tasks/delete?wipe=true', body: { ids } }),
 };
 

@@ -54,7 +54,7 @@ export function readInfo(): Promise<MarathonInfo> {
   return getJson('marathon/v2/info');
 }
 
-async function unlessMissing<T, D>(request: Promise<T>, otherwise: D): Promise<T | D> {
+export async function unlessMissing<T, D>(request: Promise<T>, otherwise: D): Promise<T | D> {
   return request.catch((error: unknown) => {
     if (error instanceof RequestError && error.status === 404) return otherwise;
     throw error;

@@ -1,7 +1,8 @@
 // The steps before each request that keep Marathon 1.11 from stopping healthy tasks, or that warn where nothing can.
 
-import type { DeploymentInfo, MarathonEvent } from '#protocols/marathon/types';
-import { wipeFailedUpgrades } from '#protocols/operations/failed-upgrades';
+import type { MarathonEvent } from '#protocols/marathon/types';
+import { listAffectedIds } from '#protocols/marathon/workload';
+import { type UpgradeEffects, wipeFailedUpgrades } from '#protocols/operations/failed-upgrades';
 import { ifFound } from '#support/errors';
 import type { Progress } from '#support/logging/progress';
 import { isUnreachable } from '../../clients/http.ts';
@@ -40,32 +41,36 @@ export async function prepareCancellation(guard: TaskGuard, deploymentId: string
   if (!mayStopHealthyTasks(guard.destination)) return;
   const deployment = (await guard.destination.marathon.deployments()).find(({ id }) => id === deploymentId);
   if (!deployment) return;
-  const apps = [...deployment.affectedApps, ...(deployment.affectedPods ?? [])];
-  await warnOfRiskyCancellation(guard, apps);
+  await warnOfRiskyCancellation(guard, listAffectedIds(deployment));
   await wipeUpgradesOf(guard, deployment.affectedApps);
 }
 
-/** Lists the apps with a listed deployment whose tasks the request replaces. */
+/** Lists the apps of the deployments that the request cancels. Those that it leaves as they are lose their lock too. */
 async function listReplacedUpgrades(
   { destination }: TaskGuard,
   request: ChangeRequest,
   { apps, deployments }: ChangeState,
 ): Promise<string[]> {
-  const listApps = (list: readonly DeploymentInfo[]) => list.flatMap(({ affectedApps }) => affectedApps);
-  const lockedIds = listApps(deployments).filter((id) => apps.has(id));
-  if (lockedIds.length === 0 || !mayStopHealthyTasks(destination)) return [];
+  const locks = deployments.filter((each) => listAffectedIds(each).some((id) => apps.has(id)));
+  if (locks.length === 0 || !mayStopHealthyTasks(destination)) return [];
   // A cancellation also replaces the tasks after a restart, which has changed no field.
-  if (request.kind === 'cancelDeployment')
-    return listApps(deployments.filter(({ id }) => id === request.id)).filter((id) => request.restores.has(id));
+  if (request.kind === 'cancelDeployment') return locks.find(({ id }) => id === request.id)?.affectedApps.slice() ?? [];
   const { planRequest } = await import('./internal/request-actions.ts');
-  const actions = await planRequest(destination.marathon, request, apps);
-  return actions.filter(({ id, kind }) => kind === 'replace' && lockedIds.includes(id)).map(({ id }) => id);
+  const kinds = new Map((await planRequest(destination.marathon, request, apps)).map(({ id, kind }) => [id, kind]));
+  const kindOf = (id: string) => kinds.get(id) ?? 'keep';
+  return locks
+    .filter((each) => listAffectedIds(each).some((id) => kindOf(id) !== 'keep'))
+    .flatMap(({ affectedApps }) => affectedApps.filter((id) => ['keep', 'replace'].includes(kindOf(id))));
 }
 
 async function wipeUpgradesOf(guard: TaskGuard, ids: readonly string[]): Promise<void> {
   const { destination, progress, signal, deadline = performance.now() + defaultTimeoutMs } = guard;
   const { marathon, scheduledIds } = destination;
-  const effects = { ...marathon, findApp: (id: string) => ifFound(marathon.app(id)) };
+  const effects: UpgradeEffects = {
+    ...marathon,
+    findApp: (id) => ifFound(marathon.app(id)),
+    findVersion: (id, version) => ifFound(marathon.version(id, version)),
+  };
   for (const id of await wipeFailedUpgrades(effects, ids, {
     deadline,
     signal,

@@ -7,7 +7,7 @@
 
 import { sleep } from '#support/async/retry';
 import { DevclusterError, messageOf } from '#support/errors';
-import type { AppInfo, AppJson, DeploymentInfo, MarathonInfo } from '../marathon/types.ts';
+import type { AppInfo, AppJson, DeploymentInfo, MarathonInfo, Task } from '../marathon/types.ts';
 import { findSurplus, type UpgradeState } from '../marathon/upgrade-surplus.ts';
 import { listTasks } from '../marathon/workload.ts';
 
@@ -17,7 +17,8 @@ export interface UpgradeEffects {
   queue(): Promise<UpgradeState['queue']>;
   /** Fetches the app with its tasks. The result is undefined if there is no such app. */
   findApp(id: string): Promise<AppInfo | undefined>;
-  version(id: string, version: string): Promise<AppJson>;
+  /** The result is undefined if Marathon no longer has the version. */
+  findVersion(id: string, version: string): Promise<AppJson | undefined>;
   /** Sends `POST /v2/tasks/delete?wipe=true`, which also destroys the tasks' persistent volumes. */
   wipeTasks(ids: readonly string[]): Promise<unknown>;
 }
@@ -39,6 +40,8 @@ interface AppWipe extends WipeOptions {
   /** The tasks that a wipe was sent for. None is sent again, even if the response was lost. */
   wipedIds: Set<string>;
   wipeCount: number;
+  /** Whether a version of the app has a persistent volume, for those that were read. */
+  versions: Map<string, boolean>;
   /** Since when only instances in the launch queue have been too many. */
   queuedSince?: number | undefined;
   /** The latest reading. */
@@ -62,15 +65,16 @@ export async function wipeFailedUpgrades(
   ids: readonly string[],
   options: WipeOptions,
 ): Promise<string[]> {
-  const wipes = ids.map((id): AppWipe => ({ ...options, effects, id, wipedIds: new Set(), wipeCount: 0 }));
+  const wipes = ids.map(
+    (id): AppWipe => ({ ...options, effects, id, wipedIds: new Set(), wipeCount: 0, versions: new Map() }),
+  );
   try {
     if (ids.length === 0 || !/^v?1\.11\./.test((await effects.info()).version)) return [];
     const keepTrying = (error: unknown) =>
       options.isUnanswered?.(error) && performance.now() < options.deadline ? false : Promise.reject(error);
     // All apps are read in every round, since one may get new tasks while another is waited for.
     while (!(await advanceWipes(effects, wipes).catch(keepTrying))) {
-      if (performance.now() > options.deadline)
-        throw new Error('more tasks than its instances still run at the timeout');
+      if (performance.now() > options.deadline) throw new Error("the upgrade's extra tasks haven't ended in time");
       await sleep(pollIntervalMs, options.signal);
     }
   } catch (error) {
@@ -83,8 +87,7 @@ export async function wipeFailedUpgrades(
 async function advanceWipes(effects: UpgradeEffects, wipes: readonly AppWipe[]): Promise<boolean> {
   const results: boolean[] = [];
   for (const wipe of wipes) {
-    // The queue is read before the tasks, so that an instance that is launched meanwhile isn't missed. The deployments are
-    // read last, since a task that gets ready before the wipe costs an old one.
+    // The queue is read before the tasks, so that an instance that is launched meanwhile isn't missed.
     const queue = await effects.queue();
     wipe.app = await effects.findApp(wipe.id);
     const state = wipe.app && { app: wipe.app, queue, deployments: await effects.deployments() };
@@ -96,7 +99,9 @@ async function advanceWipes(effects: UpgradeEffects, wipes: readonly AppWipe[]):
 async function advanceWipe(wipe: AppWipe, state: UpgradeState): Promise<boolean> {
   const surplus = findSurplus(state);
   if (!surplus || wipe.wipeCount > state.app.instances + maxExtraWipes) return true;
-  if (await mayHaveVolumes(wipe.effects, state.app)) return true;
+  // A task that gets ready between the reading and the wipe costs an old one, so nothing else may lie between them.
+  if (await readNewVersions(wipe, state.app)) return false;
+  if (hasVolumes(wipe, state.app)) return true;
   const taskIds = surplus.failedTaskIds.filter((id) => !wipe.wipedIds.has(id));
   if (taskIds.length > 0) {
     wipe.signal?.throwIfAborted();
@@ -112,14 +117,23 @@ async function advanceWipe(wipe: AppWipe, state: UpgradeState): Promise<boolean>
   return !surplus.hasExtraInstances || performance.now() - wipe.queuedSince >= launchWaitMs;
 }
 
-/** Whether any version that still has instances has a persistent volume. Such an app has no surplus. */
-async function mayHaveVolumes(effects: UpgradeEffects, app: AppInfo): Promise<boolean> {
-  const { id, tasks = [] } = app;
-  const hasVolume = ({ container }: AppJson) => container?.volumes?.some((volume) => 'persistent' in volume) === true;
-  // A task that has ended names no version, but still names its volumes.
-  if (hasVolume(app) || tasks.some(({ localVolumes }) => localVolumes?.length)) return true;
-  const versions = new Set(tasks.flatMap(({ version }) => (version && version !== app.version ? version : [])));
-  return (await Promise.all([...versions].map((version) => effects.version(id, version)))).some(hasVolume);
+const declaresVolume = (app: AppJson | undefined): boolean =>
+  app?.container?.volumes?.some((volume) => 'persistent' in volume) === true;
+
+/** @returns whether a task had a version that wasn't known yet */
+async function readNewVersions({ effects, versions }: AppWipe, { id, tasks = [] }: AppInfo): Promise<boolean> {
+  const unknown = new Set(tasks.flatMap(({ version }) => (version && !versions.has(version) ? version : [])));
+  for (const version of unknown) versions.set(version, declaresVolume(await effects.findVersion(id, version)));
+  return unknown.size > 0;
+}
+
+/**
+ * Whether any version that still has instances has a persistent volume. Such an app has no surplus. A task names its
+ * volumes even if it has ended, or if Marathon has dropped its version.
+ */
+function hasVolumes({ versions }: AppWipe, app: AppInfo): boolean {
+  const isResident = ({ version = '', localVolumes }: Task) => versions.get(version) || localVolumes?.length;
+  return declaresVolume(app) || app.tasks?.some(isResident) === true;
 }
 
 function createUnreplacedError(wipes: readonly AppWipe[], cause: unknown): DevclusterError {

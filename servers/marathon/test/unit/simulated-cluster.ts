@@ -116,7 +116,7 @@ export function createSimulatedCluster(random: () => number) {
       );
       return { ...marathon.specs.get(id), tasks: listed } as AppInfo;
     },
-    version: async (_id, version) => versions.get(version) as AppInfo,
+    findVersion: async (_id, version) => versions.get(version) as AppInfo,
     async wipeTasks(ids) {
       const victims = ids.flatMap((id) => marathon.instances.get(parseTaskId(id)!.instanceId) ?? []);
       world.wipedVolumeCount += victims.filter(({ reservation }) => reservation).length;

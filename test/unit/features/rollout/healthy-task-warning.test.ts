@@ -294,6 +294,15 @@ describe('a request for an app with a failed upgrade', () => {
     expect(log).toEqual([]);
   });
 
+  it('wipes them if it cancels their deployment for another app', async () => {
+    const deployments = async () => [{ id: 'failed', affectedApps: ['/shop', '/other'], currentActions: [] }];
+    const { client, marathon, log } = createUpgrade({ client: { deployments } });
+    const { app } = marathon;
+    marathon.app = async (id) => (id === '/other' ? buildAppInfo({ id }) : app(id));
+    await client.removeApp('/other', force);
+    expect(log).toEqual([wiped, 'sent']);
+  });
+
   it('sends what changes nothing without force', async () => {
     const { client, log } = createUpgrade();
     await client.patchApp('/shop', { cmd: 'crash' });
