@@ -67,7 +67,7 @@ function formatErrorDetails({ details }: ErrorBody, sent: unknown): string[] {
 function hintOnLock(): string {
   return chooseWording({
     cli: `Wait until the other deployment is done, then ${describeNextAttempt('try again')}.`,
-    library: 'Wait for the other deployment, or end it with cluster.marathon.cancelDeployment(id, { force: true }).',
+    library: 'Wait for the other deployment, or undo it with cluster.marathon.cancelDeployment(id).',
   });
 }
 

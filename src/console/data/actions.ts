@@ -70,7 +70,8 @@ async function sendChange(change: WorkloadChange, force: boolean): Promise<unkno
  * change a stuck app in order to fix it. A locked change is never sent unforced, since Marathon 1.11's refusal unlocks the app.
  */
 async function sendPastOwnLocks({ id, effect, path, ...call }: WorkloadChange, force: boolean): Promise<unknown> {
-  const locks = (await readDeployments()).filter((each) => listAffectedIds(each).includes(id));
+  const running = (await readDeployments()).filter((each) => listAffectedIds(each).includes(id));
+  const locks = running.length > 0 && (await isUnchanged(id, effect)) ? [] : running;
   if (!force && locks.flatMap(listAffectedIds).some((each) => each !== id)) {
     const { status, body } = problems.locked(locks.map((each) => each.id));
     throw new RequestError(status, body.message, body);
@@ -84,6 +85,17 @@ async function sendPastOwnLocks({ id, effect, path, ...call }: WorkloadChange, f
     prepareCheck: () => prepareChangeCheck(id, effect),
     isRepeatHarmful: isRestart(effect),
   });
+}
+
+/** Marathon ignores the lock, and cancels nothing, for a definition that it has already. */
+async function isUnchanged(id: string, effect: ComparableChange): Promise<boolean> {
+  if (effect.kind !== 'putApp') return false;
+  const [{ differencesOf }, apps] = await Promise.all([
+    import('../../features/versions/differences.ts'),
+    readSomeApps([id]),
+  ]);
+  const stored = apps.get(id);
+  return stored !== undefined && differencesOf(stored, effect.app).length === 0;
 }
 
 async function preparePatch(id: string, fields: Record<string, unknown>): Promise<object> {
@@ -207,13 +219,16 @@ export function killTask(appId: string, taskId: string, force: boolean): Promise
 }
 
 /** The deployment is read again, since a later one of the same apps must keep its tasks. */
-async function prepareCancellation(id: string): Promise<void> {
-  await keepHealthyTasks((await readDeployments()).find((each) => each.id === id)?.affectedApps ?? []);
+async function prepareCancellation(id: string, timeoutMs?: number): Promise<void> {
+  await keepHealthyTasks((await readDeployments()).find((each) => each.id === id)?.affectedApps ?? [], timeoutMs);
 }
+
+const stopWaitMs = 5000;
 
 /** Cancels a deployment without undoing what it has done. */
 export async function stopDeployment(id: string): Promise<unknown> {
-  await prepareCancellation(id);
+  // This is the way out of a deployment that hangs, so it goes on whatever becomes of the tasks.
+  await prepareCancellation(id, stopWaitMs).catch(() => {});
   return submitOnce({
     name: 'stopping the deployment',
     method: 'DELETE',

@@ -14,11 +14,12 @@ const effects: UpgradeEffects = {
   wipeTasks: (ids) => sendChangeCall({ method: 'POST', path: 'marathon/v2/tasks/delete?wipe=true', body: { ids } }),
 };
 
-/** A button waits this long for old tasks that are stopping. */
-const timeoutMs = 50_000;
-
-/** Keeps the healthy tasks of apps whose unfinished upgrades the next change replaces. @throws RequestError */
-export async function keepHealthyTasks(ids: readonly string[]): Promise<void> {
+/**
+ * Keeps the healthy tasks of apps whose unfinished upgrades the next change replaces.
+ * @param timeoutMs limits the wait for old tasks that are stopping
+ * @throws RequestError
+ */
+export async function keepHealthyTasks(ids: readonly string[], timeoutMs = 50_000): Promise<void> {
   if (ids.length === 0 || !mayStopHealthyTasks(await getJson<ConsoleCluster>('cluster'))) return;
   await wipeFailedUpgrades(effects, ids, { deadline: performance.now() + timeoutMs }).catch(
     ({ message, code }: DevclusterError) => {

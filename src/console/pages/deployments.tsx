@@ -66,7 +66,7 @@ function Deployment({ deployment }: { deployment: DeploymentInfo }) {
         </ActionButton>
         <ActionButton
           class="button small"
-          title="Leaves everything as it is now"
+          title="Undoes nothing, and only removes an upgrade’s failed tasks"
           onClick={() => performAction(`${title}: the deployment was stopped`, () => stopDeployment(id))}
         >
           Stop

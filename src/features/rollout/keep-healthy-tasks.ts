@@ -16,6 +16,7 @@ import {
   warnOfRiskyCancellation,
   warnOfRiskyChange,
 } from './healthy-task-warning.ts';
+import { findLocks } from './internal/locks.ts';
 import type { BeforeSend } from './submit-once.ts';
 
 export interface TaskGuard extends RiskCheck {
@@ -30,8 +31,8 @@ const defaultTimeoutMs = 300_000;
 /** Makes `submitOnce` protect the healthy tasks from each request, and then take the caller's own step before it is sent. */
 export function withHealthyTasksKept(guard: TaskGuard, beforeSend?: BeforeSend): BeforeSend {
   return async (change, before) => {
-    await warnOfRiskyChange(guard, change, before?.apps);
-    if (before) await wipeUpgradesOf(guard, await listReplacedUpgrades(guard, change, before));
+    await warnOfRiskyChange(guard, change, before.apps);
+    await wipeUpgradesOf(guard, await listReplacedUpgrades(guard, change, before));
     return beforeSend?.(change, before);
   };
 }
@@ -49,18 +50,14 @@ export async function prepareCancellation(guard: TaskGuard, deploymentId: string
 async function listReplacedUpgrades(
   { destination }: TaskGuard,
   request: ChangeRequest,
-  { apps, deployments }: ChangeState,
-): Promise<string[]> {
-  const locks = deployments.filter((each) => listAffectedIds(each).some((id) => apps.has(id)));
-  if (locks.length === 0 || !mayStopHealthyTasks(destination)) return [];
-  // A cancellation also replaces the tasks after a restart, which has changed no field.
-  if (request.kind === 'cancelDeployment') return locks.find(({ id }) => id === request.id)?.affectedApps.slice() ?? [];
-  const { planRequest } = await import('./internal/request-actions.ts');
-  const kinds = new Map((await planRequest(destination.marathon, request, apps)).map(({ id, kind }) => [id, kind]));
-  const kindOf = (id: string) => kinds.get(id) ?? 'keep';
-  return locks
-    .filter((each) => listAffectedIds(each).some((id) => kindOf(id) !== 'keep'))
-    .flatMap(({ affectedApps }) => affectedApps.filter((id) => ['keep', 'replace'].includes(kindOf(id))));
+  state: ChangeState,
+): Promise<readonly string[]> {
+  if (state.deployments.length === 0 || !mayStopHealthyTasks(destination)) return [];
+  if (request.kind === 'cancelDeployment')
+    return state.deployments.find(({ id }) => id === request.id)?.affectedApps ?? [];
+  const { locks, changes } = await findLocks(destination.marathon, request, state);
+  const scaledOrRemoved = changes.filter(({ kind }) => kind !== 'replace').map(({ id }) => id);
+  return locks.flatMap(({ affectedApps }) => affectedApps).filter((id) => !scaledOrRemoved.includes(id));
 }
 
 async function wipeUpgradesOf(guard: TaskGuard, ids: readonly string[]): Promise<void> {

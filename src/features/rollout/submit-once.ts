@@ -35,10 +35,7 @@ export interface SubmitLimits {
 }
 
 /** Prepares for a change of the apps in `before`. It may return a function that undoes this if the change isn't stored. */
-export type BeforeSend = (
-  change: ChangeRequest,
-  before: ChangeState | undefined,
-) => Promise<(() => Promise<unknown>) | undefined>;
+export type BeforeSend = (change: ChangeRequest, before: ChangeState) => Promise<(() => Promise<unknown>) | undefined>;
 
 /** The state of the search for a change whose response was lost. */
 interface Recovery {
@@ -70,8 +67,9 @@ export async function submitOnce(
   limits: SubmitLimits = {},
 ): Promise<AcceptedChange> {
   const { deadline = Number.POSITIVE_INFINITY } = limits;
-  const before = await readChangeState(marathon, change).catch(fallBackTo(undefined));
-  if (before && !(change.options?.force ?? options.force)) await assertUnlocked(marathon, change, before);
+  // Without this reading, nothing shows whether the change is safe to send.
+  const before = await readChangeState(marathon, change);
+  if (!(change.options?.force ?? options.force)) await assertUnlocked(marathon, change, before);
   const undoPreparation = await limits.beforeSend?.(change, before);
   // If those requests were slow, the caller has already reported its timeout.
   if (performance.now() > deadline + graceMs) {
@@ -79,13 +77,12 @@ export async function submitOnce(
     throw new DevclusterError('missing', 'SERVICE_UNREACHABLE', 'Marathon does not answer in time; nothing was sent');
   }
   try {
-    return await sendChange(marathon, change, options, before?.apps);
+    return await sendChange(marathon, change, options, before.apps);
   } catch (error) {
     if (!isResponseLost(error)) {
       await undoPreparation?.();
       throw error;
     }
-    if (!before) throw createUnknownOutcomeError(error, mayBeStoredNote);
     return recoverChange({ marathon, change, options, before, error, leader: before.leader, lostResponses: 1 }, limits);
   }
 }

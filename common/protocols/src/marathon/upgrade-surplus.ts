@@ -6,7 +6,7 @@
 
 import { isTerminal, type TaskState } from '../mesos/types.ts';
 import type { QueuePodItem } from './pods.ts';
-import type { AppInfo, DeploymentInfo, QueueItem } from './types.ts';
+import type { AppInfo, DeploymentInfo, QueueItem, ReadinessCheckResult } from './types.ts';
 import { listInstances, type WorkloadInstance } from './workload.ts';
 
 export interface UpgradeState {
@@ -28,13 +28,17 @@ export interface Surplus {
 
 const hasEnded = ({ state }: WorkloadInstance): boolean => isTerminal(state as TaskState);
 
-/** Returns undefined unless a listed deployment upgrades the app while a task of an earlier version still runs. */
+/** Returns undefined unless a listed deployment is restarting the app while a task of an earlier version still runs. */
 export function findSurplus(state: UpgradeState): Surplus | undefined {
   const { app, deployments } = state;
   const instances = listInstances(app);
-  const deployment = deployments.find(({ affectedApps }) => affectedApps.includes(app.id));
-  if (!deployment || !instances.some((each) => each.state === 'TASK_RUNNING' && !each.isCurrent)) return undefined;
-  const failed = instances.filter((each) => hasEnded(each) || (each.isCurrent && !isReady(app, deployment, each)));
+  const restart = deployments
+    .flatMap(({ currentActions }) => currentActions)
+    .find((each) => each.action === 'RestartApplication' && each.app === app.id);
+  if (!restart || !instances.some((each) => each.state === 'TASK_RUNNING' && !each.isCurrent)) return undefined;
+  const failed = instances.filter(
+    (each) => hasEnded(each) || (each.isCurrent && !isReady(app, restart.readinessCheckResults, each)),
+  );
   // An unreachable task may never end, so nobody waits for it.
   const taskCount = instances.filter((each) => each.state !== 'TASK_UNREACHABLE').length;
   return {
@@ -50,9 +54,12 @@ export function countUnknownInstances(state: Omit<UpgradeState, 'deployments'>):
   return Math.max(0, countQueued(state) - knownCount);
 }
 
-function isReady(app: AppInfo, { currentActions }: DeploymentInfo, { id, state, tasks }: WorkloadInstance): boolean {
+function isReady(
+  app: AppInfo,
+  results: readonly ReadinessCheckResult[],
+  { id, state, tasks }: WorkloadInstance,
+): boolean {
   if (state !== 'TASK_RUNNING' || tasks.some(({ isHealthy }) => isHealthy === false)) return false;
-  const results = currentActions.flatMap(({ readinessCheckResults = [] }) => readinessCheckResults);
   return !app.readinessChecks?.length || results.some(({ taskId, ready }) => taskId === id && ready);
 }
 

@@ -144,7 +144,7 @@ function createUnreplacedError(wipes: readonly AppWipe[], cause: unknown): Devcl
   const ids = wipes.map(({ id }) => id).join(', ');
   const message = `The change wasn't sent, since it could stop healthy tasks of ${ids}: ${messageOf(cause)}`;
   return new DevclusterError('deployment', 'UPGRADE_NOT_REPLACED', [message, ...states].join('\n'), {
-    hint: 'Try again. If old tasks are slow to stop, use a longer timeout.',
+    hint: 'Try again, with a longer timeout if old tasks are slow to stop. If one never ends, stop the deployment in the console.',
     cause,
   });
 }

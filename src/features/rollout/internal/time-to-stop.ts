@@ -7,7 +7,6 @@ import type { Destination } from '../../targets/destination.ts';
 import type { PlannedStop, StopGrant } from '../../volumes/stop-grant.ts';
 import { type StopTimer, startStopTimer } from '../../volumes/stop-timer.ts';
 import type { BeforeSend } from '../submit-once.ts';
-import { readAffectedApps } from './change-state.ts';
 import type { RequestAction } from './request-actions.ts';
 
 /** The time that was granted for the changes of one deployment. */
@@ -38,10 +37,8 @@ export function createTimeToStop(
     return grants;
   };
   return {
-    async beforeSend(change, reading) {
+    async beforeSend(change, { apps: before }) {
       if (!cluster || !context.grantsTimeToStop) return undefined;
-      // A failed reading doesn't show that no app has volumes, so nothing is sent without one.
-      const before = reading?.apps ?? (await readAffectedApps(marathon, change));
       const idsWithVolumes = [...before].flatMap(([id, app]) => (declaredVolumes(app).length > 0 ? id : []));
       if (idsWithVolumes.length === 0) return undefined;
       const { planRequest } = await import('./request-actions.ts');

@@ -1,5 +1,13 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { actOnNode, appOperations, podOperations, undoDeployment } from '../../../../src/console/data/actions.ts';
+import {
+  actOnNode,
+  appOperations,
+  podOperations,
+  replaceApp,
+  undoDeployment,
+} from '../../../../src/console/data/actions.ts';
+import { toAppDefinition } from '../../../../src/features/definitions/responses.ts';
+import { buildAppInfo } from '../../../support/builders.ts';
 
 const abort = () => Promise.reject(new TypeError('Failed to fetch'));
 
@@ -125,6 +133,8 @@ it('finds an action on a node in the node’s state', async () => {
 });
 
 describe('during a failed upgrade', () => {
+  const stored = buildAppInfo({ id: '/web', cmd: 'serve', instances: 1 });
+
   /** @returns the changes that were sent */
   function serveUpgrade(affectedApps: string[]): string[] {
     const sent: string[] = [];
@@ -132,11 +142,20 @@ describe('during a failed upgrade', () => {
       { id: 'old', state: 'TASK_RUNNING', version: '1' },
       { id: 'new', state: 'TASK_FAILED' },
     ];
-    const app = { id: '/web', instances: 1, version: '2', versionInfo: { lastConfigChangeAt: '2' }, tasks };
+    const app = {
+      id: '/web',
+      cmd: 'serve',
+      instances: 1,
+      version: '2',
+      versionInfo: { lastConfigChangeAt: '2' },
+      tasks,
+    };
     const responses: Record<string, object> = {
       cluster: { isStrict: true },
       info: { version: '1.11.24' },
-      deployments: [{ id: 'failed', affectedApps, currentActions: [], steps: [] }],
+      deployments: [
+        { id: 'failed', affectedApps, currentActions: [{ action: 'RestartApplication', app: '/web' }], steps: [] },
+      ],
       queue: { queue: [] },
     };
     vi.stubGlobal('fetch', async (path: string, { method, body = '' }: RequestInit) => {
@@ -153,6 +172,13 @@ describe('during a failed upgrade', () => {
     const sent = serveUpgrade(['/web']);
     expect(await restart()).toBe('done');
     expect(sent).toEqual([wipe, 'apps/web/restart?force=true']);
+  });
+
+  it('wipes nothing for an unchanged definition', async () => {
+    vi.useRealTimers();
+    const sent = serveUpgrade(['/web']);
+    await replaceApp('/web', JSON.stringify(toAppDefinition(stored)), false);
+    expect(sent).toEqual([expect.stringContaining('force=false')]);
   });
 
   it('wipes them before Undo', async () => {

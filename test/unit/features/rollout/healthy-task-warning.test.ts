@@ -24,6 +24,7 @@ const task = (version: string, alive = false) => ({
   healthCheckResults: [{ alive }],
 });
 const restart: ChangeRequest = { kind: 'restartApp', id: '/shop' };
+const currentActions = [{ action: 'RestartApplication', app: '/shop', readinessCheckResults: [] }];
 const fix = { id: '/shop', cmd: 'fixed', instances: 2 };
 const warning = expect.stringMatching(/^\/shop: healthy tasks may stop.*MESOS_HTTP/s);
 
@@ -57,7 +58,7 @@ function createScenario(scenario: Scenario = {}) {
     version: async () => earlier,
     info: async () => ({ version: '1.11.24' }),
     queue: async () => [{ app, count: queued }],
-    deployments: async () => [{ id: 'failed', affectedApps: ['/shop'], currentActions: [] }],
+    deployments: async () => [{ id: 'failed', affectedApps: ['/shop'], currentActions }],
     restartApp: accept,
     cancelDeployment: accept,
     ...client,
@@ -295,7 +296,7 @@ describe('a request for an app with a failed upgrade', () => {
   });
 
   it('wipes them if it cancels their deployment for another app', async () => {
-    const deployments = async () => [{ id: 'failed', affectedApps: ['/shop', '/other'], currentActions: [] }];
+    const deployments = async () => [{ id: 'failed', affectedApps: ['/shop', '/other'], currentActions }];
     const { client, marathon, log } = createUpgrade({ client: { deployments } });
     const { app } = marathon;
     marathon.app = async (id) => (id === '/other' ? buildAppInfo({ id }) : app(id));
@@ -316,6 +317,10 @@ describe('a request for an app with a failed upgrade', () => {
     ['the old version has a volume', { old: withVolume, current: http }],
     ['an ended task has a volume', { tasks: [task(v1, true), { state: 'TASK_FAILED', localVolumes: [{}] }] }],
     ['Marathon has another version', { client: { info: async () => ({ version: '1.8.222' }) } }],
+    [
+      'the deployment is at another step',
+      { client: { deployments: async () => [{ id: 'failed', affectedApps: ['/shop'], currentActions: [] }] } },
+    ],
     ['the deployment has ended', { client: { deployments: async () => [] } }],
   ])('wipes nothing if %s', async (_, scenario) => {
     const { client, log } = createUpgrade(scenario);
@@ -327,6 +332,12 @@ describe('a request for an app with a failed upgrade', () => {
     const { client, log } = createUpgrade({ client: { [name]: () => Promise.reject(new Error('forbidden')) } });
     const message = expect.stringMatching(/forbidden\n\/shop has 1 of 2 healthy tasks/);
     await expect(client.restartApp('/shop', force)).rejects.toMatchObject({ code: 'UPGRADE_NOT_REPLACED', message });
+    expect(log).toEqual([]);
+  });
+
+  it("sends nothing if the deployments can't be read", async () => {
+    const { client, log } = createUpgrade({ client: { deployments: () => Promise.reject(new Error('busy')) } });
+    await expect(client.restartApp('/shop', force)).rejects.toThrow('busy');
     expect(log).toEqual([]);
   });
 

@@ -1,11 +1,10 @@
-import { expect, it, vi } from 'vitest';
+import { expect, it } from 'vitest';
 import type { AgentState } from '../../../../../src/cluster/data/agent-requests.ts';
 import { forceNewTasks } from '../../../../../src/features/planner/plan.ts';
 import { type ChangeRequest, toChange } from '../../../../../src/features/rollout/change.ts';
 import { type Edit, planEdit } from '../../../../../src/features/rollout/edit.ts';
 import { planRequest } from '../../../../../src/features/rollout/internal/request-actions.ts';
 import { createTimeToStop, selectStops } from '../../../../../src/features/rollout/internal/time-to-stop.ts';
-import { submitOnce } from '../../../../../src/features/rollout/submit-once.ts';
 import { grantTimeToStop } from '../../../../../src/features/volumes/stop-grant.ts';
 import { buildAppInfo } from '../../../../support/builders.ts';
 import { createFakeCluster, volumeOf } from '../../fake-data-cluster.ts';
@@ -36,7 +35,7 @@ async function prepareChanges(
   const before = new Map([[id, app]]);
   for (const change of changes) {
     const timeToStop = createTimeToStop({ ...context, grantsTimeToStop }, destination);
-    await (await timeToStop.beforeSend(change, before && { apps: before, deployments: [] }))?.();
+    await (await timeToStop.beforeSend(change, { apps: before, deployments: [] }))?.();
   }
   return { context, destination, before, warnings };
 }
@@ -139,13 +138,4 @@ it.each<[string, keyof typeof stopsOf, ChangeRequest, object?]>([
   );
   const actions = await planRequest({ version: async () => changed } as never, request, running);
   expect(selectStops(actions)).toEqual(stopsOf[expected]);
-});
-
-it('requests the time although the reading before the change has failed', async () => {
-  const { context, destination, before, warnings } = await prepareChanges([], 'unreachable');
-  const app = vi.fn().mockRejectedValueOnce(new Error('no leader')).mockResolvedValue(before.get(id));
-  const marathon = { ...destination.marathon, app };
-  const { beforeSend } = createTimeToStop({ ...context, grantsTimeToStop: true }, { ...destination, marathon });
-  await expect(submitOnce(marathon, restart, {}, { beforeSend })).rejects.toThrow('rejected');
-  expect(warnings).toEqual([expect.stringContaining('the agent of node-1 is unreachable')]);
 });
