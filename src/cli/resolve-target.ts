@@ -5,6 +5,7 @@ import { adaptCommands } from '#support/command-lines';
 import { fallBackTo } from '#support/ignored-errors';
 import {
   checkTargetUrl,
+  findDefaultTarget,
   findTarget,
   type NamedTarget,
   ownCluster,
@@ -14,7 +15,7 @@ import {
 import { targetOption } from './table/app-commands.ts';
 import type { CommandContext, CommandSpec, TargetAccess, TargetChoice } from './table/spec.ts';
 
-type Invocation = Pick<CommandContext<{ target?: unknown }>, 'env' | 'options' | 'globals' | 'progress'>;
+type Invocation = Pick<CommandContext<{ target?: unknown }>, 'cwd' | 'env' | 'options' | 'globals' | 'progress'>;
 
 interface Resolution {
   target?: NamedTarget;
@@ -41,7 +42,6 @@ export function createTargetContext(
   const findSelected = () => (announcement ??= resolveAndAnnounce());
   const targetChoice: TargetChoice = {
     isInEffect: async () => (await resolve()).target !== undefined,
-    isStoredDefault: async () => (await resolve()).source === 'target use',
     async hasDefault() {
       const plain = { ...invocation, options: {}, globals: { ...globals, cluster: undefined } };
       return (await resolveTarget(plain)).target !== undefined;
@@ -60,7 +60,7 @@ export function createTargetContext(
 }
 
 /** The order is --target, -c, DEVCLUSTER_TARGET, a temporary cluster that is newer than `target use`, and `target use`. */
-async function resolveTarget({ options, globals, env }: Invocation): Promise<Resolution> {
+async function resolveTarget({ options, globals, cwd, env }: Invocation): Promise<Resolution> {
   const option = options.target as string | undefined;
   // An empty option, as from `--target "$UNSET"`, hides a target in the variable, but not its choice of the own cluster.
   if (!option && env.DEVCLUSTER_TARGET === ownCluster) return {};
@@ -69,9 +69,10 @@ async function resolveTarget({ options, globals, env }: Invocation): Promise<Res
   const source = option ? '--target' : 'DEVCLUSTER_TARGET';
   if (requested?.includes('://')) return { target: { name: requested, url: checkTargetUrl(requested) }, source };
   const list = await readTargets(targetsFile(env));
-  const name = requested || list.current;
+  const chosen = findDefaultTarget(list, cwd);
+  const name = requested || chosen?.name;
   if (!name || name === ownCluster) return {};
-  if (!requested && (await isTemporaryClusterNewer(env, list.currentSince))) return { ignoredName: name };
+  if (!requested && (await isTemporaryClusterNewer(env, chosen?.since))) return { ignoredName: name };
   return { target: { name, ...findTarget(list, name) }, source: requested ? source : 'target use' };
 }
 

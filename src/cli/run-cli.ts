@@ -148,7 +148,7 @@ function createContext(io: CliIo, request: CommandRequest, renderer: Renderer): 
     signal,
     env,
     cwd,
-    ...createTargetContext(command, { env, options, globals, progress }),
+    ...createTargetContext(command, { cwd, env, options, globals, progress }),
   };
 }
 

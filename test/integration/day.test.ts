@@ -331,8 +331,7 @@ async function followEvents(): Promise<void> {
 async function useTarget(): Promise<void> {
   const { endpoints } = await json<StatusDocument>('status');
   const gate = await openGate(endpoints!.marathon!, 'anna', 'op3n');
-  // To all appearances not this machine.
-  const url = `http://0.0.0.0:${gate.port}`;
+  const url = `http://127.0.0.1:${gate.port}`;
   const unauthorised = await run('apps', '--target', url, '--json');
   expect([unauthorised.code, failure(unauthorised).code]).toEqual([3, 'MARATHON_REFUSED']);
   const silent = await spawned('target', 'add', 'shared', url, '--user', 'anna', '--json');

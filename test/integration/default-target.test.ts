@@ -131,8 +131,6 @@ it('keeps a script under `run` on its cluster, until the script itself chooses a
   const script = `
     dc() { "${process.execPath}" "${bin}" -q "$@" >/dev/null; }
     dc apps; echo "earlier choice $?"
-    sed -i.old /currentSince/d "$XDG_CONFIG_HOME/devcluster/targets.json"
-    dc apps; echo "choice without a time $?"
     dc down --yes; dc apps; echo "after down $?"
     dc up; dc apps; echo "after up $?"; dc down --yes
     (unset DEVCLUSTER_NAME; dc apps); echo "outside $?"
@@ -143,9 +141,9 @@ it('keeps a script under `run` on its cluster, until the script itself chooses a
   const { stdout, stderr } = await shell.spawn('run', '-q', '--', 'sh', 'test.sh');
   // The target refuses every request, which gives the exit code 3.
   expect(stdout).toBe(
-    'earlier choice 0\nchoice without a time 0\nafter down 5\nafter up 0\noutside 3\noption 3\nvariable 3\nown choice 3\n',
+    'earlier choice 0\nafter down 5\nafter up 0\noutside 3\noption 3\nvariable 3\nown choice 3\n',
   );
-  expect(stderr.match(/`target use shared` is ignored.*--target shared/g)).toHaveLength(4);
+  expect(stderr.match(/`target use shared` is ignored.*--target shared/g)).toHaveLength(3);
   expect(stderr).not.toMatch(notice);
 });
 

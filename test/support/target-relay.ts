@@ -7,14 +7,12 @@ import { onTestFinished } from 'vitest';
 export interface RelayOptions {
   /** Runs before each PUT is passed on. */
   beforeChange?: () => Promise<void>;
-  /** The default host leads to this machine, but commands don't count it as their own. */
-  host?: string;
 }
 
 /** Passes requests on to Marathon until the test ends. @returns the URL of the target */
 export async function startTargetRelay(
   marathonUrl: string,
-  { beforeChange, host = '0.0.0.0' }: RelayOptions = {},
+  { beforeChange }: RelayOptions = {},
 ): Promise<string> {
   const relay = createServer(async (request, response) => {
     if (request.method === 'PUT') await beforeChange?.();
@@ -27,5 +25,5 @@ export async function startTargetRelay(
   });
   await once(relay.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => void relay.close().closeAllConnections());
-  return `http://${host}:${(relay.address() as AddressInfo).port}`;
+  return `http://127.0.0.1:${(relay.address() as AddressInfo).port}`;
 }

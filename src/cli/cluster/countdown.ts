@@ -11,20 +11,15 @@ export function shouldWaitForCtrlC({ globals }: CommandContext): boolean {
   return !globals.yes && !globals.json && !globals.quiet && isInForeground();
 }
 
-interface CountdownTexts {
-  interruptMessage?: string | undefined;
-  /** What --yes skips. */
-  skipped?: string;
-}
+const interruptMessage = 'Nothing was changed.';
 
 /** Gives the user time to interrupt the command. It never reads input, since scripts run in terminals too. */
 export async function waitForCtrlC(
   { progress, signal, interruptMessages }: CommandContext,
   purpose: string,
   then: string,
-  { interruptMessage = 'Nothing was changed.', skipped = 'this wait' }: CountdownTexts = {},
 ): Promise<void> {
-  progress.note(`To ${purpose}, press Ctrl-C within ${graceSeconds} seconds and ${then}. --yes skips ${skipped}.`);
+  progress.note(`To ${purpose}, press Ctrl-C within ${graceSeconds} seconds and ${then}. --yes skips this wait.`);
   interruptMessages.add(interruptMessage);
   await sleep(graceSeconds * 1000, signal);
   interruptMessages.delete(interruptMessage);

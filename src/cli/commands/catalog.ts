@@ -27,7 +27,7 @@ import { announceCluster } from '../cluster/wrong-cluster.ts';
 import type { Context } from '../commands.ts';
 import { readDeployOptions, reportDeployments } from '../deploying/change-apps.ts';
 import { confirmOverwrite, confirmRemoval } from '../deploying/confirm-plan.ts';
-import { confirmChange, openDestination } from '../deploying/destination.ts';
+import { openDestination } from '../deploying/destination.ts';
 import { describeOwnUrls } from '../deploying/entry-urls.ts';
 import { formatDiagnoses } from '../status/text.ts';
 import type { Style } from '../table/spec.ts';
@@ -114,11 +114,9 @@ async function remove(context: Context<'catalog'>, destination: Destination, nam
   const losses = await announceLosses(context, destination, [id]);
   const dataText = losses.every(isRestorable) ? 'move its data to the trash' : 'delete its data';
   const actionText = installed.keepsData ? `Remove ${id} and ${dataText}` : `Remove ${id}`;
-  // The user is stopped only once: by the question about the data, or by the question or countdown of `confirmRemoval`.
-  if (installed.keepsData && !destination.remote) {
-    await confirmChange(context, destination, actionText);
-    await confirm(context, `${actionText}?`);
-  } else await confirmRemoval(context, destination, actionText, [id]);
+  // The user is asked only once: about the data on their own cluster, or about the change on a target.
+  if (installed.keepsData && destination.cluster) await confirm(context, `${actionText}?`);
+  else await confirmRemoval(context, destination, actionText, [id]);
   const title = `remove ${id}`;
   const options = await readDeployOptions(context, destination);
   const lock = {

@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError, messageOf, systemCode } from '#support/errors';
+import { findCheckout } from '#support/files/checkout';
 import { readCertificates } from '#support/secrets/certificates';
 import { hideUriCredentials } from '#support/secrets/uri-credentials';
 import { createMarathonClient } from '../../clients/marathon.ts';
@@ -10,6 +11,7 @@ import {
   checkProxyUrl,
   checkTargetName,
   checkTargetUrl,
+  findDefaultTarget,
   findTarget,
   ownCluster,
   readTargets,
@@ -59,7 +61,7 @@ async function add(context: Context<'target'>): Promise<void> {
   if (problem) context.progress.warn(`added, but it doesn't answer as expected: ${problem}`);
   context.output.result(
     { name, url, reachable: problem === undefined },
-    adaptCommands`The target '${name}' is added. Use it with --target ${name}, or for all commands with \`devcluster target use ${name}\`.`,
+    adaptCommands`The target '${name}' is added. Use it with --target ${name}, or make it this folder's default with \`devcluster target use ${name}\`.`,
   );
 }
 
@@ -99,35 +101,39 @@ async function probeTarget({ url, credentials, caFile, proxy }: AppTarget): Prom
 async function use(context: Context<'target'>): Promise<void> {
   const name = requireName(context);
   const file = targetsFile(context.env);
-  const { current: _, currentSince: _since, ...withoutCurrent } = await readTargets(file);
+  const { targets, defaults = {} } = await readTargets(file);
+  const { folder } = findCheckout(context.cwd);
+  const { [folder]: _, ...others } = defaults;
   if (name === ownCluster) {
-    await writeTargets(file, withoutCurrent);
+    await writeTargets(file, { targets, defaults: others });
     return context.output.result({ current: ownCluster }, 'Commands are about your own cluster again.');
   }
   // This throws for an unknown name.
-  findTarget(withoutCurrent, name);
-  await writeTargets(file, { ...withoutCurrent, current: name, currentSince: new Date().toISOString() });
+  findTarget({ targets }, name);
+  await writeTargets(file, { targets, defaults: { ...others, [folder]: { name, since: new Date().toISOString() } } });
   context.output.result(
     { current: name },
-    adaptCommands`Commands about apps go to '${name}' now; \`devcluster target use ${ownCluster}\` ends that.`,
+    adaptCommands`In ${folder}, commands about apps go to '${name}' now; \`devcluster target use ${ownCluster}\` ends that.`,
   );
 }
 
 async function remove(context: Context<'target'>): Promise<void> {
   const name = requireName(context);
   const file = targetsFile(context.env);
-  const { current, currentSince, targets } = await readTargets(file);
+  const { targets, defaults = {} } = await readTargets(file);
   // This throws for an unknown name.
   findTarget({ targets }, name);
   const { [name]: _, ...rest } = targets;
-  await writeTargets(file, { targets: rest, ...(current && current !== name ? { current, currentSince } : {}) });
+  const otherDefaults = Object.entries(defaults).filter(([, each]) => each.name !== name);
+  await writeTargets(file, { targets: rest, defaults: Object.fromEntries(otherDefaults) });
   context.output.result({ name, removed: true }, `The target '${name}' is removed.`);
 }
 
 /** Lists the targets, without their passwords and tokens. */
 async function list(context: Context<'target'>): Promise<void> {
-  const { current = ownCluster, targets } = await readTargets(targetsFile(context.env));
-  const document = Object.entries(targets).map(([name, { url, credentials, caFile, proxy }]) => ({
+  const stored = await readTargets(targetsFile(context.env));
+  const current = findDefaultTarget(stored, context.cwd)?.name ?? ownCluster;
+  const document = Object.entries(stored.targets).map(([name, { url, credentials, caFile, proxy }]) => ({
     name,
     url,
     current: name === current,

@@ -1,4 +1,4 @@
-// Asks or counts down before a plan changes a target.
+// Asks before a plan changes a target.
 import { isDeepStrictEqual } from 'node:util';
 import { isIdInGroup } from '#protocols/marathon/definition/path-id';
 import { DevclusterError } from '#support/errors';
@@ -38,7 +38,6 @@ export async function confirmPlan(
   const parts = [removed && `remove ${removed}`, subject && `deploy ${subject}`].filter(Boolean);
   const question = capitalize(parts.join(', and ') || 'deploy empty groups');
   await confirmOverwrite(context, destination, question, listDeployedIds(changes));
-  if (removals.length > 0) await destination.beforeRemoval?.(removals.map(({ id }) => id));
   if (!needsConfirmation(context, destination)) return undefined;
   const confirmedIds = new Set(removals.map(({ id }) => id));
   assertRemovalsConfirmed(await fetchRemovedIds(destination, definitions), confirmedIds, []);
@@ -52,17 +51,13 @@ export async function confirmRemoval(
   question: string,
   roots: readonly string[],
 ): Promise<void> {
+  if (!needsConfirmation(context, destination)) return confirmChange(context, destination, question);
   const fetchMembers = async () =>
     [...(await fetchDeployedDefinitions(destination.marathon)).keys()].filter((id) =>
       roots.some((root) => id.startsWith(`${root}/`)),
     );
-  const isAsked = needsConfirmation(context, destination);
-  const members = isAsked || destination.beforeRemoval ? await fetchMembers() : [];
+  const members = await fetchMembers();
   const removedIds = [...roots.filter((root) => !members.some((id) => isIdInGroup(id, root))), ...members];
-  if (!isAsked) {
-    await confirmChange(context, destination, question);
-    return destination.beforeRemoval?.(removedIds);
-  }
   if (members.length > 0) context.progress.warn(`this removes ${removedIds.join(', ')}`);
   await confirmChange(context, destination, question);
   assertRemovalsConfirmed(await fetchMembers(), new Set(members), []);

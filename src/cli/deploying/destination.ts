@@ -12,9 +12,7 @@ import {
   openTarget,
   withTimeout,
 } from '../../features/targets/destination.ts';
-import type { NamedTarget } from '../../features/targets/targets.ts';
 import { readConfiguration, withScope } from '../cluster/configuration.ts';
-import { shouldWaitForCtrlC, waitForCtrlC } from '../cluster/countdown.ts';
 import { openCluster } from '../cluster/open-cluster.ts';
 import type { CommandContext, TargetAccess } from '../table/spec.ts';
 import { confirm } from '../terminal/user-input.ts';
@@ -30,31 +28,13 @@ export async function openDestination(
   const { timeout, watch, strict } = context.options;
   const target = await context.findTarget();
   const destination = await (target
-    ? openGuardedTarget(context, target)
+    ? openTarget(context, target)
     : openClusterDestination(context, { changedApp }));
   const isStrict = async () =>
     strict === true ||
     (await import('./configured-settings.ts')).readStrictSetting(context, destination.cluster?.record);
   // With --watch, requests continue between deployments, so they can't share one timeout.
   return withTimeout({ ...destination, isStrict }, watch ? undefined : timeout);
-}
-
-/**
- * A target on loopback gets no question, but it may be a tunnel to a team's Marathon. So if `target use` has chosen it, the
- * first removal counts down.
- */
-async function openGuardedTarget(context: CommandContext, target: NamedTarget): Promise<Destination> {
-  const destination = await openTarget(context, target);
-  if (destination.remote || !(await context.targetChoice.isStoredDefault()) || !shouldWaitForCtrlC(context))
-    return destination;
-  const countDown = (ids: readonly string[]) => {
-    context.progress.warn(`this removes ${ids.join(', ')} from the target '${target.name}', which has no trash`);
-    return waitForCtrlC(context, 'use your own cluster', 'add --target local', {
-      interruptMessage: 'Nothing was removed.',
-    });
-  };
-  let countdown: Promise<void> | undefined;
-  return { ...destination, beforeRemoval: (ids) => (countdown ??= countDown(ids)) };
 }
 
 export async function openClusterDestination(
@@ -94,18 +74,18 @@ export async function readSecretSources(context: CommandContext, { record }: Ope
 }
 
 /**
- * Asks for confirmation before other people's apps are changed.
+ * Asks for confirmation before a target is changed. Its address doesn't matter, since an SSH tunnel ends on loopback.
  * @param what what will happen, as part of a sentence: `remove /shop`
  */
 export async function confirmChange(context: CommandContext, destination: Destination, what: string): Promise<void> {
-  const { name, url, cluster, remote } = destination;
+  const { name, url, cluster } = destination;
   if (cluster) return;
   await context.targetChoice.announceChange();
   context.progress.note(`on ${name === url ? url : `${name} (${url})`}`);
-  if (remote) await confirm(context, `${what} on ${name}, which others may use?`);
+  await confirm(context, `${what} on ${name}, which others may use?`);
 }
 
 /** Whether `confirmChange` asks. */
-export function needsConfirmation({ globals }: CommandContext, { remote }: Destination): boolean {
-  return remote && !globals.yes;
+export function needsConfirmation({ globals }: CommandContext, { cluster }: Destination): boolean {
+  return !cluster && !globals.yes;
 }

@@ -120,8 +120,6 @@ export interface CommandContext<Options = object, Arguments = object> extends Op
 /** What every command may know about the target that is in effect. None of it leads to that target. */
 export interface TargetChoice {
   isInEffect(): Promise<boolean>;
-  /** Whether the target comes from `target use`, which the user may have forgotten. */
-  isStoredDefault(): Promise<boolean>;
   /** Whether a command line without --target and -c would go to a target. */
   hasDefault(): Promise<boolean>;
   /** Is for a command whose outcome depends on the target. It tells the user of a choice that `target use` has made. */

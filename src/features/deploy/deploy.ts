@@ -16,7 +16,7 @@ import { assertRemovalsConfirmed } from './confirmed-removals.ts';
 import {
   announceRemovals,
   assignLabelOwners,
-  completeChangeAfterCountdown,
+  completeChange,
   runPrepareJobs,
   stopRestartedApps,
   submitBatch,
@@ -138,7 +138,7 @@ export async function deployBatch(run: BatchRun): Promise<Deployed> {
   await stopRestartedApps(run);
   // If a job has failed, its app keeps its labels, so their owner only changes now.
   const labelledBefore = await assignLabelOwners(run);
-  const { change, removedIds } = await completeChangeAfterCountdown(run);
+  const { change, removedIds } = await completeChange(run);
   assertRemovalsConfirmed(removedIds, run.options.confirmedRemovals, run.options.watch ? undefined : run.earlierRoots);
   const losses = await announceRemovals(run, removedIds);
   try {

@@ -20,7 +20,7 @@ import { listShellValues } from '../definitions/variables.ts';
 import type { SecretSources } from '../secrets/configured.ts';
 import { withMaskedMessages } from './internal/masked-messages.ts';
 import { type OwnDeployments, trackOwnDeployments } from './own-deployments.ts';
-import { type AppTarget, isThisMachine, type NamedTarget } from './targets.ts';
+import type { AppTarget, NamedTarget } from './targets.ts';
 
 /** The Marathon that an operation acts on: that of the user's own cluster, or a target, which is any other Marathon. */
 export interface Destination {
@@ -47,10 +47,6 @@ export interface Destination {
   readLocalSettings?: () => Promise<LocalSettings>;
   /** Reads whether strict mode is on. By default, it is off. */
   isStrict?: () => Promise<boolean>;
-  /** Whether changes affect people besides this machine's users. */
-  remote: boolean;
-  /** Is awaited before apps are removed, if the user may not mean this target. Only the first call takes time. */
-  beforeRemoval?: ((ids: readonly string[]) => Promise<void>) | undefined;
   /** Limits the requests that prepare a deployment, see `withTimeout`. */
   timeout?: SharedTimeout;
 }
@@ -78,7 +74,6 @@ export function createClusterDestination(
     listSecretValues: () => storedValues(createSecretStore(statePaths(env).cluster(name).secretsDir)),
     listProjectApps: async () => (await import('../app-index/list.ts')).listProjectApps(env, name),
     isStrict: async () => record.config.strict === true,
-    remote: false,
   };
 }
 
@@ -130,7 +125,6 @@ export async function openTarget(context: OperationContext, target: NamedTarget)
     ownDeployments: trackOwnDeployments(join(statePaths(context.env).root, '.deployments'), true),
     appsAtRisk: new Set(),
     scheduledIds: new Map(),
-    remote: !isThisMachine(url) || target.proxy !== undefined,
   };
 }
 

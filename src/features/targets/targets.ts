@@ -1,9 +1,9 @@
-// Stores and validates targets: named remote Marathons that commands can use in place of the local cluster.
+// Stores and validates targets: named Marathons that commands can use in place of the local cluster.
 import { chmod } from 'node:fs/promises';
-import { isIP } from 'node:net';
 import { dirname, isAbsolute, join } from 'node:path';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError, messageOf } from '#support/errors';
+import { findCheckout } from '#support/files/checkout';
 import { makeFolder, readTextIfExists, writeFileAtomic } from '#support/files/file-io';
 import { thisBuild } from '#support/package/build-info';
 import { homeFolder } from '#support/processes/user';
@@ -24,11 +24,17 @@ export interface AppTarget {
 
 export type NamedTarget = AppTarget & { name: string };
 
-/** All targets of the user, and the one that commands use when none is named. */
+/** The target that `target use` has chosen. */
+export interface DefaultTarget {
+  name: string;
+  /** The time of the choice, in ISO 8601. */
+  since: string;
+}
+
+/** All targets of the user, and those that commands use when none is named. */
 export interface TargetList {
-  current?: string;
-  /** When `target use` chose it, in ISO 8601. Releases up to 0.8.0 stored no time. */
-  currentSince?: string | undefined;
+  /** The keys are the real paths of checkouts, and of folders outside git. */
+  defaults?: Readonly<Record<string, DefaultTarget>>;
   targets: Readonly<Record<string, AppTarget>>;
 }
 
@@ -51,9 +57,9 @@ export async function readTargets(file: string): Promise<TargetList> {
   const text = await readTextIfExists(file);
   if (text === undefined) return { targets: {} };
   try {
-    const { writtenBy: _, ...list } = JSON.parse(text) as TargetList & Stamped;
-    if (typeof list.targets !== 'object' || list.targets === null) throw new Error('it has no targets');
-    return list;
+    const { targets, defaults } = JSON.parse(text) as TargetList;
+    if (typeof targets !== 'object' || targets === null) throw new Error('it has no targets');
+    return { targets, ...(defaults && { defaults }) };
   } catch (error) {
     throw new DevclusterError('usage', 'TARGETS_DAMAGED', `${file} can't be used: ${messageOf(error)}`, {
       hint: adaptCommands(
@@ -68,6 +74,11 @@ export async function writeTargets(file: string, list: TargetList): Promise<void
   const stored: TargetList & Stamped = { ...list, writtenBy: thisBuild() };
   await writeFileAtomic(file, `${JSON.stringify(stored, undefined, 2)}\n`, 0o600);
   await chmod(file, 0o600);
+}
+
+/** Finds the choice of `target use` for a working folder. Outside git, a choice doesn't cover subfolders, which may be other projects. */
+export function findDefaultTarget({ defaults }: TargetList, cwd: string): DefaultTarget | undefined {
+  return defaults?.[findCheckout(cwd).folder];
 }
 
 /** @throws DevclusterError usage */
@@ -126,12 +137,4 @@ function hintForUnknownTarget(name: string, known: readonly string[]): string {
   if (meant) return `Did you mean ${meant}?`;
   if (known.length > 0) return `There is ${known.join(', ')}.`;
   return adaptCommands`Add it with \`devcluster target add ${name} https://marathon.example.com\`.`;
-}
-
-/** Whether requests to a URL stay on this machine; host names that might resolve to it don't count. */
-export function isThisMachine(url: string): boolean {
-  const host = new URL(url).hostname.replace(/^\[|\]$/g, '').toLowerCase();
-  if (host === 'localhost' || host.endsWith('.localhost')) return true;
-  if (isIP(host) === 4) return host.startsWith('127.');
-  return host === '::1' || host.startsWith('::ffff:7f');
 }

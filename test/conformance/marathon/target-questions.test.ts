@@ -110,18 +110,6 @@ describe('a question about a target', () => {
     expect(terminal.readOutput().match(/resourceLimits becomes/g)).toHaveLength(1);
   });
 
-  it('gives way to one countdown on loopback, at the first save of --watch that removes an app', async () => {
-    await writeGroup('p', 'web', 'worker', 'mail');
-    const terminal = await typeForTarget('deploy p.json --watch', { host: '127.0.0.1' });
-    await terminal.sees('✔ deploy /p');
-    await writeGroup('p', 'web', 'worker');
-    await terminal.sees(/this removes \/p\/mail from.*press Ctrl-C/s);
-    await expect.poll(() => listApps('p')).toHaveLength(2);
-    await writeGroup('p', 'web', 'last');
-    await terminal.sees('✔ deploy /p');
-    expect(terminal.readOutput().match(/press Ctrl-C/g)).toHaveLength(1);
-  });
-
   it("doesn't cover an app that is added while an earlier file is deployed", async () => {
     await Promise.all([writeGroup('e', 'web'), writeGroup('f', 'web')]);
     const terminal = await typeForTarget('deploy e.json f.json', { beforeChange: () => addAsColleague('/f/orders') });

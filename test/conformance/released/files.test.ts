@@ -10,12 +10,10 @@ describe.each(releases)('of a user of %s', (commit) => {
   const { folder, read, remove } = openReleased(commit);
   afterAll(remove);
 
-  test('the targets are known, and their file names the build that changes it', async () => {
+  test('the targets are known without the default for all folders, and their file names the build that changes it', async () => {
     const file = join(folder, 'targets.json');
     const list = await readTargets(file);
     expect(list).toEqual({
-      current: 'shared',
-      currentSince: JSON.parse(read('targets.json')).currentSince,
       targets: {
         shared: { url: expect.stringMatching(/^http:.*:8080$/), credentials: { user: 'ann', password: 'pass' } },
       },

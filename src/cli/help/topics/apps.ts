@@ -151,7 +151,7 @@ export const appTopics = {
       use: {
         summary: 'make a target the default',
         description:
-          'Sends the later commands that have --target to a target, including `deploy`, `scale` and `remove`.',
+          'Sends the later commands that have --target to a target, including `deploy`, `scale` and `remove`. The choice holds only in this git checkout or, outside git, in this folder.',
         examples: {
           'Make a target the default': 'devcluster target use shared',
           'Return to your own cluster': 'devcluster target use local',

@@ -78,18 +78,8 @@ export async function assignLabelOwners({ context, destination, request, batch }
 
 const listIds = (batch: BatchRun['batch']): string[] => allApps(batch).map(({ id }) => id);
 
-/** Completes the batch's change. A countdown before its removals takes seconds, so the group is read again after that. */
-export async function completeChangeAfterCountdown(run: BatchRun): Promise<CompletedChange> {
-  const { beforeRemoval } = run.destination;
-  const completed = await completeChange(run);
-  if (!beforeRemoval || completed.removedIds.length === 0) return completed;
-  await beforeRemoval(completed.removedIds);
-  run.context.signal.throwIfAborted();
-  return completeChange(run);
-}
-
 /** Reads a group again, since it may have gained members after the plan, such as the catalog entries of the same `up`. */
-async function completeChange({
+export async function completeChange({
   destination,
   request: { protectedIds = [], changes = [] },
   batch,

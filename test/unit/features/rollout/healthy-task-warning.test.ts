@@ -248,7 +248,7 @@ describe('the warning', () => {
     const { context, destination, log } = createScenario();
     const targetChoice = { announceChange: () => Promise.reject(new Error('about to ask')) };
     const command = { ...context, options: {}, globals: {}, output: { json: true }, targetChoice };
-    await expect(run(command as never, { ...destination, remote: true })).rejects.toThrow('about to ask');
+    await expect(run(command as never, destination)).rejects.toThrow('about to ask');
     expect(log).toEqual([warning]);
   });
 });

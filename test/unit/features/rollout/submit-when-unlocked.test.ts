@@ -82,7 +82,6 @@ describe('a deployment that blocks a change', () => {
     const place = {
       name: 'dev',
       url: 'http://dev',
-      remote: false,
       marathon,
       mesos: async () => undefined,
       ownDeployments,
@@ -112,7 +111,6 @@ describe('a command whose Marathon becomes unreachable after it has accepted the
     const place = {
       name: 'dev',
       url: 'http://dev',
-      remote: false,
       marathon,
       mesos: async () => undefined,
       ownDeployments,

@@ -6,7 +6,6 @@ import {
   checkTargetName,
   checkTargetUrl,
   findTarget,
-  isThisMachine,
   readTargets,
   targetsFile,
   writeTargets,
@@ -17,7 +16,7 @@ describe('targets', () => {
     const folder = await mkdtemp(join(tmpdir(), 'targets-'));
     const file = targetsFile({ XDG_CONFIG_HOME: join(folder, 'config') });
     expect(await readTargets(file)).toEqual({ targets: {} });
-    const list = { current: 'a', targets: { a: { url: 'http://a', credentials: { token: 'x' } } } };
+    const list = { defaults: { '/shop': { name: 'a', since: '' } }, targets: { a: { url: 'http://a', credentials: { token: 'x' } } } };
     await writeTargets(file, list);
     expect(await readTargets(file)).toEqual(list);
     expect((await stat(file)).mode & 0o777).toBe(0o600);
@@ -39,17 +38,5 @@ describe('targets', () => {
     expect(() => findTarget(list, 'shard')).toThrowError(expect.objectContaining({ hint: 'Did you mean shared?' }));
     expect(() => findTarget(list, 'constructor')).toThrowError(expect.objectContaining({ kind: 'notFound' }));
     expect(() => checkTargetName('local')).toThrowError();
-  });
-
-  it.each([
-    ['http://127.1.2.3:8080', true],
-    ['http://localhost:8080', true],
-    ['http://[::1]:8080', true],
-    ['http://web.localhost', true],
-    ['http://10.0.0.1', false],
-    ['https://marathon.example.com', false],
-    ['http://127.0.0.1.example.com', false],
-  ])('%s is on this machine: %s', (url, here) => {
-    expect(isThisMachine(url)).toBe(here);
   });
 });
