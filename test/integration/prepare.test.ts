@@ -206,7 +206,7 @@ describe('prepare', () => {
     const { deploy, run, readLog, readVersion } = createProject();
     await run('diff', '--json').json();
     await deploy('--dry-run');
-    await deploy('--target', marathon);
+    await deploy('--target', marathon, '--yes');
     expect([await readLog(), await readVersion()]).toEqual(['', '1']);
   });
 

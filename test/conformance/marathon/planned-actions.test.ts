@@ -109,7 +109,7 @@ async function runSeed(seed: number, isTarget: boolean, deploymentCount?: number
         ? deployAsUp({ cwd, env }, record.name)
         : runInProcess(
             { folder: cwd, environment: env, onOutput },
-            isTarget ? [...args, '--target', marathon.url] : args,
+            isTarget ? [...args, '--target', marathon.url, '--yes'] : args,
           ),
     fetchJson: async (path) => (await marathon.call('GET', path)).json,
     readImageCode: (taskId) => launchedCode.get(taskId)!,

@@ -267,7 +267,7 @@ it.each([[['scale', 'pair', '3']], [['restart-app', 'pair']]])('%j puts the defi
     changes.push(`${method} ${path}`);
     return { status: 403, json: {} };
   });
-  const { stderr } = await runCommand(await createProject(), [...args, '--no-wait', '--target', url]);
+  const { stderr } = await runCommand(await createProject(), [...args, '--no-wait', '--yes', '--target', url]);
   expect(changes, stderr).toEqual(['PUT /v2/pods/pair']);
 });
 
