@@ -247,11 +247,32 @@ describe.skipIf(none)('the image of a version', () => {
     shell(`docker rmi -f ${image}`);
   });
 
-  it('keeps its pushed tag without a record of the push, until --build replaces it', async () => {
-    const project = createProject('shipped', { dockerfile: 'COPY . /app' });
-    const { shell, push, readRegistry } = project;
+  it.each([
+    ['direct', 'COPY . /app'],
+    ['staged', `WORKDIR /src\nCOPY . .\nFROM ${tinyImage}\nCOPY --from=0 /src /app`],
+  ])("isn't pushed with an ignored file, until .dockerignore lists that: %s", async (name, steps) => {
+    const { shell, run, remote, push } = createProject(name, { dockerfile: `${steps}\nCOPY out /app/out` });
     shell('echo TOKEN=1 >.env');
-    expect(await push()).toContain("git ignores and Docker doesn't: .env, out/.");
+    expect(await run('deploy', ...remote)).toMatchObject({
+      code: 2,
+      stderr: expect.stringMatching(/ignores: \.env\n/),
+    });
+    shell('echo .env >.dockerignore');
+    await push();
+  });
+
+  it('is pushed if an earlier stage has deleted or replaced the ignored files', async () => {
+    const firstStage = 'COPY . /src\nRUN rm /src/.env && echo built >/src/out/jar';
+    const dockerfile = `${firstStage}\nFROM ${tinyImage}\nCOPY --from=0 /src /app`;
+    const { shell, push } = createProject('cleaned', { dockerfile });
+    shell('echo TOKEN=1 >.env');
+    await push();
+  });
+
+  it('keeps its pushed tag without a record of the push, until --build replaces it', async () => {
+    const project = createProject('shipped', { dockerfile: 'COPY . /app\nCOPY out /app/out' });
+    const { shell, push, readRegistry } = project;
+    await push();
     expect(await readRegistry()).toEqual(['first first']);
     shell(`echo second >out/jar; rm -r ${project.cache}`);
     expect(await push()).toContain('was pushed with other content');

@@ -177,6 +177,8 @@ export const errorCodes = {
     NO_BUILDKIT: "An item of `build` has `secrets` or `ssh`, which Docker's classic builder doesn't support.",
     SAME_IMAGE: 'Two folders would build images with the same name.',
     IMAGE_BUILD_FAILED: '`docker build` failed. The message has its last lines.',
+    IMAGE_HAS_IGNORED_FILES:
+      'An image for a target has files that git ignores. List them in `.dockerignore`, or name them in a `COPY`.',
     IMAGE_PUSH_FAILED: '`docker push` failed. The message has its last lines.',
     NO_GIT: "The command needs `git`, which isn't installed.",
     NOT_A_REPOSITORY: "The command needs a commit, but the folder isn't in a git repository.",

@@ -1,6 +1,6 @@
 // Splits a Dockerfile into instructions as BuildKit does. Source: docs.docker.com/reference/dockerfile, "Format".
 // `dockerfile-ast` 0.7.1 isn't used, since it loses spaces in the JSON form, and mixes here-documents into arguments.
-import { normalize } from 'node:path';
+import { posix } from 'node:path';
 import { valueOr } from '#support/errors';
 import { interpolate } from './interpolate.ts';
 
@@ -10,6 +10,26 @@ export interface Instruction {
   flags: string[];
   /** The arguments, without their quotes. */
   words: string[];
+}
+
+/** A `COPY` or an `ADD`. */
+export interface Copy {
+  /** The stage or image of `--from`, in lowercase. Without it, the sources are in the context. */
+  from: string | undefined;
+  sources: string[];
+  /** The absolute path, assuming that the base image has set no working folder. */
+  destination: string;
+  /** Whether `--exclude` leaves some files out. */
+  hasExclusions: boolean;
+}
+
+export interface Stage {
+  /** The name after `AS`, in lowercase. */
+  name: string | undefined;
+  /** The image or earlier stage after `FROM`, in lowercase. */
+  base: string;
+  workdir: string;
+  copies: Copy[];
 }
 
 type Assignment = [name: string, value: string];
@@ -90,22 +110,46 @@ function listAssignedValues({ keyword, words }: Instruction, args: Record<string
   });
 }
 
-/** Lists the paths in the context that `COPY` and `ADD` read, with the values of `ARG` and `ENV` filled in. */
-export function listSources(instructions: readonly Instruction[], args: Record<string, string> = {}): string[] {
+/** Groups the copies by their stages, with the values of `ARG` and `ENV` filled in. */
+export function listStages(instructions: readonly Instruction[], args: Record<string, string> = {}): Stage[] {
   const values = new Map<string, string>();
-  const sources: string[] = [];
+  const stages: Stage[] = [];
   for (const instruction of instructions) {
     for (const [name, value] of listAssignedValues(instruction, args)) values.set(name, interpolate(value, values));
-    if (!copiesFromContext(instruction)) continue;
-    // The last word is the destination.
-    for (const word of instruction.words.slice(0, -1)) sources.push(interpolate(word, values));
+    const { keyword } = instruction;
+    if (!['FROM', 'WORKDIR', 'COPY', 'ADD'].includes(keyword)) continue;
+    const words = instruction.words.map((word) => interpolate(word, values));
+    const flags = instruction.flags.map((flag) => interpolate(removeQuotes(flag), values));
+    if (keyword === 'FROM' || stages.length === 0) stages.push(beginStage(keyword === 'FROM' ? words : [], stages));
+    const stage = stages.at(-1)!;
+    if (keyword === 'WORKDIR') stage.workdir = posix.resolve(stage.workdir, words.join(' '));
+    if (keyword === 'COPY' || keyword === 'ADD') stage.copies.push(toCopy({ keyword, flags, words }, stage.workdir));
   }
-  const paths = sources.filter((source) => !isHeredocOrUrl(source)).slice(0, maxSources);
-  return paths.map((path) => normalize(`./${path}`).replace(/\/$/, ''));
+  return stages;
 }
 
-function copiesFromContext({ keyword, flags }: Instruction): boolean {
-  return (keyword === 'COPY' || keyword === 'ADD') && !flags.some((flag) => flag.startsWith('--from'));
+function beginStage(words: readonly string[], earlier: readonly Stage[]): Stage {
+  const [base = '', , name] = words.map((word) => word.toLowerCase());
+  return { name, base, workdir: earlier.find((stage) => stage.name === base)?.workdir ?? '/', copies: [] };
+}
+
+function toCopy({ flags, words }: Instruction, workdir: string): Copy {
+  const paths = words.slice(0, -1).filter((source) => !isHeredocOrUrl(source));
+  return {
+    from: flags
+      .find((flag) => flag.startsWith('--from'))
+      ?.slice('--from='.length)
+      .toLowerCase(),
+    sources: paths.slice(0, maxSources).map((path) => posix.normalize(`./${path}`).replace(/\/$/, '')),
+    destination: posix.resolve(workdir, words.at(-1) ?? ''),
+    hasExclusions: flags.some((flag) => flag.startsWith('--exclude')),
+  };
+}
+
+/** Lists the paths in the context that `COPY` and `ADD` read, with the values of `ARG` and `ENV` filled in. */
+export function listSources(instructions: readonly Instruction[], args: Record<string, string> = {}): string[] {
+  const copies = listStages(instructions, args).flatMap((stage) => stage.copies);
+  return copies.flatMap(({ from, sources }) => (from === undefined ? sources : [])).slice(0, maxSources);
 }
 
 function isHeredocOrUrl(source: string): boolean {

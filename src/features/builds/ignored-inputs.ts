@@ -32,16 +32,18 @@ const maxRecordedItems = 200;
 export async function readIgnoredInputs(source: ImageSource): Promise<IgnoredInputs> {
   const roots = new Set(await listIgnored(source.folder));
   const files = await listContextFiles(source, [...roots]);
-  const findOutermost = (path: string) => {
-    for (let end = path.indexOf('/'); end > 0; end = path.indexOf('/', end + 1))
-      if (roots.has(path.slice(0, end))) return path.slice(0, end + 1);
-    return path;
-  };
   return {
     hash: hashJson(files.map(describeFileState)),
-    paths: [...new Set(files.map(({ path }) => findOutermost(path)))],
+    paths: [...new Set(files.map(({ path }) => findOutermost(roots, path)))],
     changedAt: files.reduce((latest, { stats }) => Math.max(latest, stats.ctimeMs), 0),
   };
+}
+
+/** Returns the outermost of `roots` around a path, with a slash at its end, or else the path. */
+export function findOutermost(roots: ReadonlySet<string>, path: string): string {
+  for (let end = path.indexOf('/'); end > 0; end = path.indexOf('/', end + 1))
+    if (roots.has(path.slice(0, end))) return path.slice(0, end + 1);
+  return path;
 }
 
 const openLastBuild = (env: Variables, { folder }: ImageSource) =>

@@ -3,7 +3,7 @@ import { statSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { valueOr } from '#support/errors';
 import { readText } from './build-inputs.ts';
-import { listSources, parseInstructions } from './dockerfile-syntax.ts';
+import { listSources, listStages, parseInstructions, type Stage } from './dockerfile-syntax.ts';
 import type { ImageSource } from './image.ts';
 import { listEntries } from './internal/list-entries.ts';
 import { isSelected, parseDocumentedRules } from './path-rules.ts';
@@ -33,13 +33,19 @@ export function isBuildFile({ folder, dockerfile }: BuildContext, file: string):
 }
 
 /** Lists the paths and patterns in the build context that the Dockerfile copies. */
-export function readCopySources({ dockerfile, args = {} }: Pick<ImageSource, 'dockerfile' | 'args'>): string[] {
-  // A value from the shell may be a secret, so it must not reach a message.
-  const values = Object.entries(args).map(([name, value]) => [
-    name,
-    typeof value === 'object' ? `$${name}` : `${value}`,
-  ]);
-  return listSources(parseInstructions(readText(dockerfile) ?? ''), Object.fromEntries(values));
+export function readCopySources({ dockerfile, args }: Pick<ImageSource, 'dockerfile' | 'args'>): string[] {
+  return listSources(parseInstructions(readText(dockerfile) ?? ''), toArgumentValues(args));
+}
+
+export function readStages({ dockerfile, args }: Pick<ImageSource, 'dockerfile' | 'args'>): Stage[] {
+  return listStages(parseInstructions(readText(dockerfile) ?? ''), toArgumentValues(args));
+}
+
+/** A value from the shell may be a secret, so it must not reach a message. */
+function toArgumentValues(args: ImageSource['args'] = {}): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(args).map(([name, value]) => [name, typeof value === 'object' ? `$${name}` : `${value}`]),
+  );
 }
 
 /** Returns a test of whether Docker ignores an absolute path. A folder only counts if no exception may match below it. */

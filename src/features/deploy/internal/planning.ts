@@ -31,7 +31,7 @@ import { type PlannedFiles, planFiles, recordPlans } from '../plan-files.ts';
 import type { PlannedChange, PlannedDeployment, PlanOptions } from '../types.ts';
 import { warnOfUnmountedVolumes } from './image-volumes.ts';
 import { isolateRejections, omitFailed } from './isolate-rejections.ts';
-import { warnBeforePush } from './push-images.ts';
+import { checkBeforePush } from './push-images.ts';
 
 interface PlanRun {
   context: OperationContext;
@@ -231,7 +231,7 @@ export async function prepareToDeploy(
   { plans }: Planned,
 ): Promise<void> {
   await recordPlans(context, destination, plans);
-  if (!destination.cluster) for (const image of images) await warnBeforePush(context, image);
+  if (!destination.cluster) for (const image of images) await checkBeforePush(context, image);
 }
 
 /** Masks the changes, and adds what becomes of the data of removed apps. */

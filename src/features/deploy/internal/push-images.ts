@@ -1,8 +1,9 @@
 // Pushes the built images to their registry for a target. The user's own cluster has them already.
 
+import { join } from 'node:path';
+import { DevclusterError } from '#support/errors';
 import { runSteps, type StepHandle } from '#support/steps/run-steps';
 import { readText } from '../../builds/build-inputs.ts';
-import { readIgnoredInputs } from '../../builds/ignored-inputs.ts';
 import type { BuiltImage } from '../../builds/images.ts';
 import { pushBuiltImage } from '../../builds/push-image.ts';
 import type { OperationContext } from '../../context.ts';
@@ -10,14 +11,23 @@ import type { Destination } from '../../targets/destination.ts';
 
 const maxNamedFiles = 10;
 
-/** Warns of what the user may not mean to ship. That precedes the question whether to deploy. */
-export async function warnBeforePush({ env, progress }: OperationContext, image: BuiltImage): Promise<void> {
+/**
+ * Refuses an image with files that the user may not mean to ship, and warns of its architecture. That precedes the
+ * question whether to deploy.
+ * @throws DevclusterError usage / IMAGE_HAS_IGNORED_FILES
+ */
+export async function checkBeforePush({ env, progress, signal }: OperationContext, image: BuiltImage): Promise<void> {
   const { name, architecture = 'amd64' } = image;
-  const { paths } = image.provenance === 'current' ? await readIgnoredInputs(image) : { paths: [] };
+  const { listUnnamedIgnoredPaths } = await import('../../builds/shipped-files.ts');
+  const paths = await listUnnamedIgnoredPaths(image, signal);
   if (paths.length > 0)
-    progress.warn(
-      `${name} may contain files that git ignores and Docker doesn't: ${formatPaths(paths)}. ` +
-        'List those that must not be pushed in .dockerignore.',
+    throw new DevclusterError(
+      'usage',
+      'IMAGE_HAS_IGNORED_FILES',
+      `${name} isn't pushed, since it has files that git ignores: ${formatPaths(paths)}`,
+      {
+        hint: `Everybody who can pull the image could read them. List them in ${join(image.folder, '.dockerignore')}.\nIf the image needs one, name it in a COPY of its own, as in \`COPY target/app.jar /app/\`.`,
+      },
     );
   const lastStage =
     readText(image.dockerfile)
@@ -31,12 +41,9 @@ export async function warnBeforePush({ env, progress }: OperationContext, image:
     );
 }
 
-/** Files that often have passwords come first, so that a long list doesn't hide them. */
 function formatPaths(paths: readonly string[]): string {
-  const isSensitive = (path: string) => /\.env|secret|credential|\.(pem|key|npmrc)$/i.test(path);
-  const sorted = [...paths.filter(isSensitive), ...paths.filter((path) => !isSensitive(path))];
-  const rest = sorted.length > maxNamedFiles ? ` and ${sorted.length - maxNamedFiles} more` : '';
-  return sorted.slice(0, maxNamedFiles).join(', ') + rest;
+  const rest = paths.length > maxNamedFiles ? ` and ${paths.length - maxNamedFiles} more` : '';
+  return paths.slice(0, maxNamedFiles).join(', ') + rest;
 }
 
 export async function pushImages(

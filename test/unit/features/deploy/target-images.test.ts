@@ -9,7 +9,7 @@ import { findMissingIgnoredInput } from '../../../../src/features/builds/ignored
 import { createImageSet, nameImageOfFile } from '../../../../src/features/builds/images.ts';
 import { listPushedContents, wasPushed } from '../../../../src/features/builds/internal/pushed-tags.ts';
 import { toDefinitions } from '../../../../src/features/definitions/definition.ts';
-import { warnBeforePush } from '../../../../src/features/deploy/internal/push-images.ts';
+import { checkBeforePush } from '../../../../src/features/deploy/internal/push-images.ts';
 import { planFiles } from '../../../../src/features/deploy/plan-files.ts';
 import { createRepository, type Files } from '../../cli/init-repository.ts';
 
@@ -94,9 +94,40 @@ describe('for a target', () => {
   it('names a .env first among many ignored files, and none that Docker ignores', async () => {
     const logs = Object.fromEntries([...'abcdefghijk'].map((name) => [`${name}.log`, '']));
     const files = { ...logs, 'z.env': '', '.gitignore': '*.log\n*.env', '.dockerignore': 'a.log' };
-    const { context, image, warnings } = await createProject(files);
-    await warnBeforePush(context, image);
-    expect(warnings).toEqual([expect.stringMatching(/: z\.env, b\.log, .* and 1 more\./)]);
+    const { context, image } = await createProject({ ...files, Dockerfile: 'FROM scratch\nCOPY . /app' });
+    await expect(checkBeforePush(context, image)).rejects.toMatchObject({
+      code: 'IMAGE_HAS_IGNORED_FILES',
+      message: expect.stringMatching(/: z\.env, b\.log, .* and 1 more$/),
+      hint: expect.stringMatching(/\.dockerignore.*COPY/s),
+    });
+  });
+
+  it.each([
+    ['COPY . /app', '.env, a.jar, src/local.yml, target/'],
+    ['ADD ["./", "/app"]', '.env, a.jar, src/local.yml, target/'],
+    ['COPY * /app/', '.env, a.jar, src/local.yml, target/'],
+    ['COPY .env* /app/', '.env'],
+    ['COPY src /app', 'src/local.yml'],
+    ['ARG DIR=src\nCOPY $DIR/*.yml /app/', 'src/local.yml'],
+    ['COPY . /app\nCOPY target a.jar /lib/', '.env, src/local.yml'],
+    ['COPY src /app\nRUN rm /app/local.yml\nFROM First', 'src/local.yml'],
+    ['COPY src/main.yml /app/', undefined],
+    ['COPY .env src/local.yml /app/', undefined],
+    ['COPY target/app.jar /app/', undefined],
+    ['COPY target/*.jar *.jar /app/', undefined],
+    ['COPY target/ /app', undefined],
+    ['COPY . /app\nFROM scratch\nCOPY --from=first /app/out /app', undefined],
+    ['WORKDIR /app\nCOPY . .\nFROM scratch\nCOPY --from=0 /app/target /app', undefined],
+  ])('an image of %j is refused for: %s', async (steps, paths) => {
+    const { context, image } = await createProject({
+      ...Object.fromEntries(
+        ['.env', '.env.example', 'a.jar', 'target/app.jar', 'src/main.yml', 'src/local.yml'].map((path) => [path, '']),
+      ),
+      '.gitignore': '.env\n/*.jar\ntarget/\nlocal.yml',
+      Dockerfile: `FROM scratch AS first\n${steps}`,
+    });
+    const refusal = await checkBeforePush(context, image).catch((error: Error) => error.message);
+    expect(refusal?.split('git ignores: ')[1] ?? refusal).toBe(paths);
   });
 
   it.each([
@@ -106,7 +137,7 @@ describe('for a target', () => {
     ['FROM scratch', { DOCKER_DEFAULT_PLATFORM: 'linux/arm64' }, 0],
   ])('an arm64 image of `%s` with %o gets %d warnings', async (Dockerfile, env, count) => {
     const { context, image, warnings } = await createProject({ Dockerfile }, env);
-    await warnBeforePush(context, { ...image, architecture: 'arm64' });
+    await checkBeforePush(context, { ...image, architecture: 'arm64' });
     expect(warnings).toEqual(Array(count).fill(expect.stringContaining('is for arm64')));
   });
 

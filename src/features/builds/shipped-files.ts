@@ -1,0 +1,90 @@
+// Finds the files that git ignores, and that an image has although no `COPY` names them, such as `.env` after `COPY . /app`.
+// A push is refused for these, so they must be certain. Where the Dockerfile leaves a doubt, the image itself is read.
+import { lstat, mkdtemp, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fallBackTo } from '#support/ignored-errors';
+import { listContextFiles, listIgnored, readText } from './build-inputs.ts';
+import { findOutermost } from './ignored-inputs.ts';
+import { readDockerignore, readStages } from './image-inputs.ts';
+import type { BuiltImage } from './images.ts';
+import { type CopiedFile, traceUnnamedFiles } from './internal/copied-files.ts';
+import { listMatches } from './internal/missing-source.ts';
+import { isSelected, parseDocumentedRules } from './path-rules.ts';
+import { runDocker } from './run-docker.ts';
+
+/** Each file that is looked up in an image takes a call of `docker`. */
+const maxLookups = 20;
+
+/** @returns the outermost ignored files, and folders with a slash at their end. Those that often have passwords come first. */
+export async function listUnnamedIgnoredPaths(image: BuiltImage, signal: AbortSignal): Promise<string[]> {
+  const copied = await traceIgnoredFiles(image);
+  const isCertain = createCertaintyTest(image);
+  const certain = new Set(copied.filter(isCertain).map(({ root }) => root));
+  // One file stands for each folder.
+  const doubtful = new Map(copied.filter(({ root }) => !certain.has(root)).map((file) => [file.root, file]));
+  const samples = sortSensitiveFirst([...doubtful.keys()]).map((root) => doubtful.get(root)!);
+  const found = await selectFilesInImage(image, samples.slice(0, maxLookups), signal);
+  return sortSensitiveFirst([...certain, ...found.map(({ root }) => root)]);
+}
+
+function sortSensitiveFirst(paths: readonly string[]): string[] {
+  const isSensitive = (path: string) => /\.env|secret|credential|\.(pem|key|npmrc)$/i.test(path);
+  return [...paths.filter(isSensitive), ...paths.filter((path) => !isSensitive(path))];
+}
+
+async function traceIgnoredFiles(image: BuiltImage): Promise<CopiedFile[]> {
+  const roots = new Set(await listIgnored(image.folder));
+  // The empty path means that git can't tell the context's files apart.
+  if (roots.has('')) return [];
+  const entries = await listContextFiles(image, [...roots]);
+  if (entries.length === 0) return [];
+  const files = entries.map(({ path }) => ({ path, root: findOutermost(roots, path) }));
+  const stages = readStages(image);
+  const isIgnored = (path: string) => roots.has(findOutermost(roots, path).replace(/\/$/, ''));
+  const namingSources = new Set<string>();
+  for (const { from, sources } of stages.flatMap(({ copies }) => copies))
+    for (const source of from === undefined ? sources : [])
+      if ((await listMatches(image.folder, source)).every(isIgnored)) namingSources.add(source);
+  return traceUnnamedFiles(stages, files, namingSources, image.target);
+}
+
+/** Docker's builders differ in which ignore file they read, and an image that was built earlier has other files. */
+function createCertaintyTest(image: BuiltImage): (file: CopiedFile) => boolean {
+  if (image.provenance !== 'current' || image.isKept) return () => false;
+  const isIgnoredByBuildKit = readDockerignore(image);
+  const classicRules = parseDocumentedRules(readText(join(image.folder, '.dockerignore')) ?? '');
+  return ({ path, isDirect }) =>
+    isDirect && !isIgnoredByBuildKit(join(image.folder, path)) && !isSelected(classicRules, path);
+}
+
+/** Selects the files that the image has with the same content. The container for reading them is never started. */
+async function selectFilesInImage(
+  { id, name, folder }: BuiltImage,
+  files: readonly CopiedFile[],
+  signal: AbortSignal,
+): Promise<CopiedFile[]> {
+  if (files.length === 0) return [];
+  const created = await runDocker(['create', '--network', 'none', id || name, 'true']);
+  if (created.code !== 0) return [];
+  const container = created.stdout.trim();
+  const found: CopiedFile[] = [];
+  let copies: string | undefined;
+  try {
+    copies = await mkdtemp(join(tmpdir(), 'devcluster-image-'));
+    for (const [i, file] of files.entries()) {
+      const copy = join(copies, String(i));
+      await runDocker(['cp', `${container}:${file.imagePath}`, copy], { signal });
+      if (await haveSameContent(copy, join(folder, file.path)).catch(fallBackTo(false))) found.push(file);
+    }
+    return found;
+  } finally {
+    await runDocker(['rm', '--volumes', container]);
+    if (copies) await rm(copies, { recursive: true, force: true });
+  }
+}
+
+async function haveSameContent(first: string, second: string): Promise<boolean> {
+  const [a, b] = await Promise.all([lstat(first), lstat(second)]);
+  return a.isFile() && b.isFile() && a.size === b.size && (await readFile(first)).equals(await readFile(second));
+}
