@@ -140,9 +140,7 @@ it('keeps a script under `run` on its cluster, until the script itself chooses a
   await writeFile(join(workspace.folder, 'test.sh'), script);
   const { stdout, stderr } = await shell.spawn('run', '-q', '--', 'sh', 'test.sh');
   // The target refuses every request, which gives the exit code 3.
-  expect(stdout).toBe(
-    'earlier choice 0\nafter down 5\nafter up 0\noutside 3\noption 3\nvariable 3\nown choice 3\n',
-  );
+  expect(stdout).toBe('earlier choice 0\nafter down 5\nafter up 0\noutside 3\noption 3\nvariable 3\nown choice 3\n');
   expect(stderr.match(/`target use shared` is ignored.*--target shared/g)).toHaveLength(3);
   expect(stderr).not.toMatch(notice);
 });

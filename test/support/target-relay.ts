@@ -10,10 +10,7 @@ export interface RelayOptions {
 }
 
 /** Passes requests on to Marathon until the test ends. @returns the URL of the target */
-export async function startTargetRelay(
-  marathonUrl: string,
-  { beforeChange }: RelayOptions = {},
-): Promise<string> {
+export async function startTargetRelay(marathonUrl: string, { beforeChange }: RelayOptions = {}): Promise<string> {
   const relay = createServer(async (request, response) => {
     if (request.method === 'PUT') await beforeChange?.();
     const headers = { ...request.headers, host: new URL(marathonUrl).host };

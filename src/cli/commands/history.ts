@@ -2,6 +2,7 @@ import { normalizeId } from '#protocols/marathon/definition/path-id';
 import { sanitizeForTerminal } from '#support/text/terminal-text';
 import { shortCommit } from '../../features/builds/code-version.ts';
 import { type AppVersion, appHistory, listCommitNotes, summarizeDifferences } from '../../features/versions/history.ts';
+import { forgetRecoveredVersions, withSeenFailures } from '../../features/versions/seen-failures.ts';
 import { openStopRecords } from '../../features/versions/stop-records.ts';
 import { readAliases } from '../../features/versions/stored-aliases.ts';
 import type { Context } from '../commands.ts';
@@ -18,7 +19,8 @@ export async function run(context: Context<'history'>): Promise<void> {
   const aliases = await readAliases(context, destination);
   const stopVersions = openStopRecords(context, destination).read(id).versions;
   const limit = context.options.limit ?? defaultLimit;
-  const versions = await appHistory(destination.marathon, id, limit, aliases[id], stopVersions);
+  await forgetRecoveredVersions(destination, [id]);
+  const versions = await appHistory(withSeenFailures(destination), id, limit, aliases[id], stopVersions);
   context.output.result(versions, formatVersions(versions, context.output.style));
 }
 

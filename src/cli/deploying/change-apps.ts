@@ -19,6 +19,7 @@ import {
 } from '../../features/rollout/run-deployment.ts';
 import type { DeploymentOutcome } from '../../features/rollout/wait.ts';
 import type { Destination } from '../../features/targets/destination.ts';
+import { forgetRecoveredVersions } from '../../features/versions/seen-failures.ts';
 import { configSources } from '../cluster/configuration.ts';
 import { type AppUrls, formatAppUrls } from '../status/app-urls.ts';
 import type { WaitingOptions } from '../table/app-commands.ts';
@@ -56,6 +57,7 @@ export async function changeApps(
     runDeployment(context, destination, change, options),
 ): Promise<number> {
   const question = capitalize(change.title);
+  await forgetRecoveredVersions(destination, change.apps);
   await warnBeforeQuestion(context, destination, change);
   await (removedRoots
     ? confirmRemoval(context, destination, question, removedRoots)
@@ -75,6 +77,7 @@ export async function editApp(
 ): Promise<number> {
   const planning = { ...context, progress: withoutRepeatedWarnings(context.progress) };
   const proposed = await planDeployment(planning);
+  await forgetRecoveredVersions(destination, proposed.apps);
   await warnBeforeQuestion(context, destination, proposed);
   await confirmChange(context, destination, capitalize(proposed.title));
   const deployment = needsConfirmation(context, destination) ? await planDeployment(planning) : proposed;

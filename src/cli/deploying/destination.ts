@@ -27,9 +27,7 @@ export async function openDestination(
 ): Promise<Destination> {
   const { timeout, watch, strict } = context.options;
   const target = await context.findTarget();
-  const destination = await (target
-    ? openTarget(context, target)
-    : openClusterDestination(context, { changedApp }));
+  const destination = await (target ? openTarget(context, target) : openClusterDestination(context, { changedApp }));
   const isStrict = async () =>
     strict === true ||
     (await import('./configured-settings.ts')).readStrictSetting(context, destination.cluster?.record);

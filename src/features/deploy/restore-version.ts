@@ -9,7 +9,7 @@ import type { WorkloadDefinition } from '../definitions/shape.ts';
 import type { Deployment } from '../rollout/run-deployment.ts';
 import type { CommitAlias } from '../versions/commit-aliases.ts';
 import { findSourceFolder } from '../versions/folder.ts';
-import { findVersion } from '../versions/history.ts';
+import { findVersion, type VersionReader } from '../versions/history.ts';
 import { replaceOutdatedRole } from '../versions/outdated-role.ts';
 import { planRestore, restoresNothing } from '../versions/restore-plan.ts';
 
@@ -22,7 +22,7 @@ import { planRestore, restoresNothing } from '../versions/restore-plan.ts';
  */
 export async function planRollback(
   { progress }: Pick<OperationContext, 'progress'>,
-  marathon: MarathonClient,
+  marathon: MarathonClient & VersionReader,
   id: string,
   to: string | undefined,
   aliases: readonly CommitAlias[] = [],

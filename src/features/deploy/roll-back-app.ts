@@ -6,6 +6,7 @@ import type { Deployment } from '../rollout/run-deployment.ts';
 import type { Destination } from '../targets/destination.ts';
 import { withRestoredImages } from '../versions/restore-images.ts';
 import { differInScaleOnly } from '../versions/restore-plan.ts';
+import { withSeenFailures } from '../versions/seen-failures.ts';
 import { openStopRecords } from '../versions/stop-records.ts';
 import { readAliases, recordCopy } from '../versions/stored-aliases.ts';
 import { recordPatchedFields } from './patched-fields.ts';
@@ -21,7 +22,7 @@ export async function rollBackApp<T>(
   const aliases = await readAliases(context, destination);
   const stopVersions = openStopRecords(context, destination).read(id).versions;
   const { marathon } = destination;
-  const deployment = await planRollback(context, marathon, id, to, aliases[id], stopVersions);
+  const deployment = await planRollback(context, withSeenFailures(destination), id, to, aliases[id], stopVersions);
   // A rollback that only scales keeps the labels, so its new tasks are recorded as those of `scale` are.
   const { current, restored } = deployment;
   if (differInScaleOnly(current, restored))

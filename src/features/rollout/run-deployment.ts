@@ -20,6 +20,7 @@ import { createDestinationEvidence } from '../diagnosis/create-evidence.ts';
 import { listCancelledApps } from '../planner/cancelled-upgrades.ts';
 import type { Destination } from '../targets/destination.ts';
 import { failIfClusterRemoved } from '../targets/removed-cluster.ts';
+import { recordFailedVersion } from '../versions/seen-failures.ts';
 import type { AppProgress } from './app-progress.ts';
 import { type AcceptedChange, type MarathonChange, toDeploymentResult } from './change.ts';
 import { isFailedDeployment } from './deployment-error.ts';
@@ -345,6 +346,7 @@ async function handleFailure(run: DeploymentRun, error: unknown): Promise<unknow
   if (deploymentId) destination.ownDeployments.leave(deploymentId);
   if (!isFailedDeployment(error))
     return deploymentId ? withNoteIfUnreachable(error, acceptedNote, { deployment: deploymentId }) : error;
+  recordFailedVersion(destination, error.details);
   if (snapshot) {
     context.interruptMessages?.delete(run.interruptMessage);
     run.interruptMessage = adaptCommands`'${run.deployment.title}' has failed, and its rollback may be unfinished. \`devcluster apps\` shows what runs.`;

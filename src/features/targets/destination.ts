@@ -12,12 +12,14 @@ import { createClusterClients } from '../../cluster/access/clients.ts';
 import type { OpenCluster } from '../../cluster/context.ts';
 import { createSecretStore, storedValues } from '../../cluster/data/secret-store.ts';
 import { statePaths } from '../../runtime/paths.ts';
+import { runsUpstream } from '../../topology/services.ts';
 import type { ClusterPlan } from '../../topology/types.ts';
 import type { ProjectApp } from '../app-index/names.ts';
 import type { OperationContext } from '../context.ts';
 import type { LocalSettings } from '../definitions/local-settings.ts';
 import { listShellValues } from '../definitions/variables.ts';
 import type { SecretSources } from '../secrets/configured.ts';
+import { type FailedVersions, openFailedVersions } from './failed-versions.ts';
 import { withMaskedMessages } from './internal/masked-messages.ts';
 import { type OwnDeployments, trackOwnDeployments } from './own-deployments.ts';
 import type { AppTarget, NamedTarget } from './targets.ts';
@@ -31,6 +33,8 @@ export interface Destination {
   /** Returns the client of Marathon's Mesos, for sandboxes, or undefined if Marathon doesn't report its address. */
   mesos(): Promise<MesosClient | undefined>;
   ownDeployments: OwnDeployments;
+  /** Undefined for the embedded Marathon, whose activity log knows which versions have failed. */
+  failedVersions?: FailedVersions;
   /** The apps and pods whose healthy tasks may stop, as far as the user has been warned. */
   appsAtRisk?: Set<string>;
   /** The ids of the instances that this command has seen waiting for their launch, by their apps. */
@@ -61,12 +65,14 @@ export function createClusterDestination(
 ): ClusterDestination {
   const { name, plan } = record;
   const { marathon, mesos } = createClusterClients(plan);
+  const { folder } = statePaths(env).cluster(name);
   return {
     name,
     url: plan.endpoints.marathon[0] ?? '',
     marathon: withMaskedMessages(marathon, listShellValues(record.config.variables, env)),
     mesos: async () => mesos,
-    ownDeployments: trackOwnDeployments(join(statePaths(env).cluster(name).folder, 'deployments'), false),
+    ownDeployments: trackOwnDeployments(join(folder, 'deployments'), false),
+    ...(runsUpstream(plan, 'marathon') && { failedVersions: openFailedVersions(join(folder, 'failed-versions')) }),
     appsAtRisk: new Set(),
     scheduledIds: new Map(),
     cluster: { plan, record, runtime },
@@ -123,6 +129,7 @@ export async function openTarget(context: OperationContext, target: NamedTarget)
       return mesosUrl ? createMesosClient({ ...endpoint, urls: [mesosUrl] }) : undefined;
     },
     ownDeployments: trackOwnDeployments(join(statePaths(context.env).root, '.deployments'), true),
+    failedVersions: openFailedVersions(join(statePaths(context.env).root, '.failed-versions')),
     appsAtRisk: new Set(),
     scheduledIds: new Map(),
   };

@@ -22,7 +22,10 @@ const maxParallelRequests = 8;
 const maxFields = 3;
 
 /** The part of Marathon's API that a history needs. */
-export type VersionReader = Omit<MarathonReader, 'workloads'>;
+export interface VersionReader extends Omit<MarathonReader, 'workloads'> {
+  /** Lists the versions of an app or a pod that commands have seen fail, for a Marathon without an activity log. */
+  listSeenFailures?(id: string): readonly { version: string; failure: string }[];
+}
 
 /** A version of an app in Marathon's history. */
 export interface AppVersion {
@@ -186,12 +189,13 @@ export async function fetchStoredVersions(
 
 /**
  * Reads from the activity log why versions failed, and which were only intermediate steps of a restore. Only the
- * embedded Marathon records either.
+ * embedded Marathon records either. For another one, the failures are those that commands have seen.
  */
 async function fetchVersionOutcomes(marathon: VersionReader, id: string) {
   const { entries = [] } = (await marathon.activity({ app: id })) ?? {};
   // Entries with a `count` are crashes and failed health checks. The app's other entries are its changes.
   const changes = entries.flatMap((entry) => ('app' in entry && entry.app === id && !('count' in entry) ? entry : []));
+  const seenFailures = marathon.listSeenFailures?.(id) ?? [];
   const failureOf = (app: AppJson | PodJson): string | undefined => {
     // Scaling creates a version with the same configuration, so find the version that set it. For a pod, only the log
     // shows that.
@@ -199,7 +203,8 @@ async function fetchVersionOutcomes(marathon: VersionReader, id: string) {
       ('versionInfo' in app ? app.versionInfo?.lastConfigChangeAt : undefined) ??
       changes.findLast(({ version }) => version <= app.version)?.version;
     const failure = changes.find((change) => change.version === configVersion && change.failure)?.failure;
-    return failure && describeEnd(failure);
+    if (failure) return describeEnd(failure);
+    return seenFailures.find(({ version }) => version === configVersion || version === app.version)?.failure;
   };
   return { failureOf, interimVersions: new Set(changes.map(({ interimVersion }) => interimVersion)) };
 }

@@ -25,6 +25,7 @@ import type { Destination } from '../../targets/destination.ts';
 import { type DataLoss, isRestorable } from '../../trash/loss.ts';
 import { findLosses } from '../../trash/notices.ts';
 import { maskDifferences } from '../../versions/differences.ts';
+import { forgetRecoveredVersions } from '../../versions/seen-failures.ts';
 import { createTargetUseFinder } from '../../versions/target-tags.ts';
 import { adviseRemovingOrphans, trackOrphans } from '../orphans.ts';
 import { type PlannedFiles, planFiles, recordPlans } from '../plan-files.ts';
@@ -224,14 +225,18 @@ export function warnInPreview({ context, destination }: PlanRun, { definitions }
   return warnOfUnmountedVolumes(context, destination, definitions.flatMap(allApps), 'preview');
 }
 
-/** Records what the labels won't say, and warns of what a target's images may ship. */
+/** Records what the labels won't say, and checks what a target's images would ship. */
 export async function prepareToDeploy(
   { context, destination }: PlanRun,
   { images }: LoadedDefinitions,
   { plans }: Planned,
 ): Promise<void> {
-  await recordPlans(context, destination, plans);
   if (!destination.cluster) for (const image of images) await checkBeforePush(context, image);
+  await recordPlans(context, destination, plans);
+  await forgetRecoveredVersions(
+    destination,
+    plans.map(({ id }) => id),
+  );
 }
 
 /** Masks the changes, and adds what becomes of the data of removed apps. */

@@ -16,7 +16,10 @@ describe('targets', () => {
     const folder = await mkdtemp(join(tmpdir(), 'targets-'));
     const file = targetsFile({ XDG_CONFIG_HOME: join(folder, 'config') });
     expect(await readTargets(file)).toEqual({ targets: {} });
-    const list = { defaults: { '/shop': { name: 'a', since: '' } }, targets: { a: { url: 'http://a', credentials: { token: 'x' } } } };
+    const list = {
+      defaults: { '/shop': { name: 'a', since: '' } },
+      targets: { a: { url: 'http://a', credentials: { token: 'x' } } },
+    };
     await writeTargets(file, list);
     expect(await readTargets(file)).toEqual(list);
     expect((await stat(file)).mode & 0o777).toBe(0o600);
