@@ -262,7 +262,7 @@ describe.skipIf(none)('the image of a version', () => {
   });
 
   it('is pushed if an earlier stage has deleted or replaced the ignored files', async () => {
-    const firstStage = 'COPY . /src\nRUN rm /src/.env && echo built >/src/out/jar';
+    const firstStage = `COPY . /src\nRUN perl -e 'unlink "/src/.env"' && echo built >/src/out/jar`;
     const dockerfile = `${firstStage}\nFROM ${tinyImage}\nCOPY --from=0 /src /app`;
     const { shell, push } = createProject('cleaned', { dockerfile });
     shell('echo TOKEN=1 >.env');
