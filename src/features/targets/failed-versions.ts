@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { valueOr } from '#support/errors';
 import { writeFileAtomicSync } from '#support/files/file-io';
 
-export interface FailedVersion {
+interface FailedVersion {
   /** The id of an app or a pod. */
   app: string;
   version: string;

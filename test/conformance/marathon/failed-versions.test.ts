@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type MesosForTests, startEmbeddedMesos } from '#marathon/test/conformance/embedded-mesos';
 import { createMarathonClient } from '../../../src/clients/marathon.ts';
+import { timeoutUnderTest } from '../../support/deadline.ts';
 import { createProject } from '../../unit/cli/recorded-cluster.ts';
 import { runCommand } from '../../unit/cli/stubbed-cluster.ts';
 
@@ -31,8 +32,8 @@ async function openApp(id: string) {
 test.each([
   ['failed', { cmd: 'exit 3' }, []],
   ['undone', { cmd: 'exit 3' }, ['--rollback']],
-  ['late', { cpus: 1000 }, ['--timeout', '2']],
-])('`rollback` on a target skips a %s version, which `history` marks', async (name, fault, options) => {
+  ['late', { cpus: 1000 }, ['--timeout', timeoutUnderTest('3')]],
+])('`rollback` on a target skips a version that `history` marks as failed: %s', async (name, fault, options) => {
   const { run, deploy, readWord } = await openApp(`/${name}`);
   expect([await deploy('good'), await deploy('bad', fault, ...options), await deploy('new')]).toEqual([0, 7, 0]);
   expect((await run('history', `/${name}`)).stdout.match(/failed: /g)).toHaveLength(1);
@@ -41,13 +42,14 @@ test.each([
 });
 
 test.each(['deploy', 'update'])(
-  '`rollback` returns to a version that had become healthy after its timeout, when `%s` replaced it',
+  '`rollback` returns to a version that had become healthy after its failure, when `%s` replaced it',
   async (command) => {
     const id = `/slow-${command}`;
     const { folder, marathon, run, deploy, readWord } = await openApp(id);
     const check = { protocol: 'COMMAND', command: { value: `test -e '${folder}/up'` } };
+    const cmd = `${check.command.value} && exec sleep 1000`;
     const healthChecks = [{ ...check, intervalSeconds: 1, delaySeconds: 0 }];
-    expect([await deploy('good'), await deploy('slow', { healthChecks }, '--timeout', '2')]).toEqual([0, 7]);
+    expect([await deploy('good'), await deploy('slow', { cmd, healthChecks })]).toEqual([0, 7]);
     await writeFile(join(folder, 'up'), '');
     await expect.poll(marathon.deployments).toEqual([]);
     await (command === 'deploy' ? deploy('new') : run('update', id, '--set', 'env.WORD=new'));
