@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { makeApp } from '#marathon/test/unit/model/make';
 import {
   actOnNode,
   appOperations,
@@ -7,7 +8,6 @@ import {
   undoDeployment,
 } from '../../../../src/console/data/actions.ts';
 import { toAppDefinition } from '../../../../src/features/definitions/responses.ts';
-import { buildAppInfo } from '../../../support/builders.ts';
 
 const abort = () => Promise.reject(new TypeError('Failed to fetch'));
 
@@ -133,7 +133,7 @@ it('finds an action on a node in the node’s state', async () => {
 });
 
 describe('during a failed upgrade', () => {
-  const stored = buildAppInfo({ id: '/web', cmd: 'serve', instances: 1 });
+  const stored = makeApp('/web');
 
   /** @returns the changes that were sent */
   function serveUpgrade(affectedApps: string[]): string[] {
@@ -142,14 +142,7 @@ describe('during a failed upgrade', () => {
       { id: 'old', state: 'TASK_RUNNING', version: '1' },
       { id: 'new', state: 'TASK_FAILED' },
     ];
-    const app = {
-      id: '/web',
-      cmd: 'serve',
-      instances: 1,
-      version: '2',
-      versionInfo: { lastConfigChangeAt: '2' },
-      tasks,
-    };
+    const app = { ...stored, version: '2', versionInfo: { lastConfigChangeAt: '2' }, tasks };
     const responses: Record<string, object> = {
       cluster: { isStrict: true },
       info: { version: '1.11.24' },

@@ -318,8 +318,7 @@ it('a failed command for a node is reported, and the console keeps working', asy
     nodesDir: '/nowhere',
     cluster: { name: 'demo', nodes: [], consoles: [], faults: true },
   });
-  // For the console's own node, the response wouldn't wait for a slow command.
-  const response = await httpJson(`${url}/api/nodes/node-2/kill`, { method: 'POST', headers: { Origin: url } });
+  const response = await httpJson(`${url}/api/nodes/node-1/kill`, { method: 'POST', headers: { Origin: url } });
   expect([response.status, response.json]).toEqual([500, { message: expect.stringContaining('ENOENT') }]);
 });
 
