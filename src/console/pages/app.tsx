@@ -22,7 +22,7 @@ import { AppLink } from '../parts/app-link.tsx';
 import { Copyable } from '../parts/copyable.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { LoadingFromMarathon } from '../parts/loading.tsx';
-import { performAction } from '../parts/notices.tsx';
+import { performAction, performAfterClick } from '../parts/notices.tsx';
 import { DiagnosisText } from '../parts/sentence.tsx';
 import { Tabs } from '../parts/tabs.tsx';
 import { UpgradeRiskNote } from '../parts/upgrade-risk.tsx';
@@ -186,10 +186,10 @@ function Actions({ workload, rollback }: { workload: AppSummary; rollback: Rollb
   const { scale, restart, remove } = pod ? podOperations(pod) : appOperations(id);
   const start = async (force: boolean) => scale(await findEarlierInstanceCount(id, pod !== undefined), force);
   const handlers: Record<AppAction, () => unknown> = {
-    start: () => performAction(`${id} is being started`, start),
+    start: () => performAfterClick(`Start ${id}`, `${id} is being started`, start),
     scale: () => setOpenDialog('scale'),
-    restart: () => performAction(`${id} is being restarted`, restart),
-    stop: () => performAction(`${id} is being stopped`, (force) => scale(0, force)),
+    restart: () => performAfterClick(`Restart ${id}`, `${id} is being restarted`, restart),
+    stop: () => performAfterClick(`Stop ${id}`, `${id} is being stopped`, (force) => scale(0, force)),
     rollback: rollback.openDialog,
     remove: () => setOpenDialog('remove'),
   };

@@ -7,7 +7,7 @@ import { selectMainIncident } from '../model/incidents.ts';
 import { type Condition, conditions, parseConditions } from '../model/reasons.ts';
 import { ActionButton } from '../parts/action-button.tsx';
 import { IncidentText } from '../parts/incident-text.tsx';
-import { performAction } from '../parts/notices.tsx';
+import { performAfterClick } from '../parts/notices.tsx';
 import { SearchField } from '../parts/search-field.tsx';
 import { isNarrow } from '../parts/window-width.ts';
 import './apps.css';
@@ -300,7 +300,11 @@ function AppRow({ workload, depth }: { workload: AppSummary; depth: number }) {
 
 function restartWorkload(id: string): Promise<boolean> {
   const pod = pods.value.get(id)?.spec;
-  return performAction(`${id} is being restarted`, (pod ? podOperations(pod) : appOperations(id)).restart);
+  return performAfterClick(
+    `Restart ${id}`,
+    `${id} is being restarted`,
+    (pod ? podOperations(pod) : appOperations(id)).restart,
+  );
 }
 
 function lastPart(id: string): string {

@@ -21,7 +21,7 @@ import { formatRoute } from '../model/routes.ts';
 import { ActionButton } from '../parts/action-button.tsx';
 import { Loading, LoadingFromMarathon } from '../parts/loading.tsx';
 import { Meter } from '../parts/meter.tsx';
-import { performAction } from '../parts/notices.tsx';
+import { performAfterClick } from '../parts/notices.tsx';
 import { undo } from '../parts/restore.ts';
 import { DiagnosisText, Observations } from '../parts/sentence.tsx';
 import { Ago } from '../parts/time.tsx';
@@ -67,7 +67,9 @@ function Deployment({ deployment }: { deployment: DeploymentInfo }) {
         <ActionButton
           class="button small"
           title="Undoes nothing, and only removes an upgrade’s failed tasks"
-          onClick={() => performAction(`${title}: the deployment was stopped`, () => stopDeployment(id))}
+          onClick={() =>
+            performAfterClick('Stop this deployment', `${title}: the deployment was stopped`, () => stopDeployment(id))
+          }
         >
           Stop
         </ActionButton>

@@ -1,7 +1,7 @@
 import { signal } from '@preact/signals';
 import { messageOf } from '#support/errors';
 import { changeWarnings, RequestError } from '../data/requests.ts';
-import { deployments } from '../data/store.ts';
+import { cluster, deployments } from '../data/store.ts';
 import { describeLock } from '../model/deployments.ts';
 import { ActionButton } from './action-button.tsx';
 
@@ -63,6 +63,15 @@ export async function performAction(
     });
     return false;
   }
+}
+
+/** Like `performAction`, for a button without a dialog. Other people use a target, so its change is confirmed first. */
+export async function performAfterClick(
+  question: string,
+  ...action: Parameters<typeof performAction>
+): Promise<boolean> {
+  const target = cluster.peek()?.target;
+  return (target === undefined || confirm(`${question} on ${target}?`)) && performAction(...action);
 }
 
 export function Notices() {

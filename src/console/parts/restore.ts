@@ -12,7 +12,7 @@ import { RequestError } from '../data/requests.ts';
 import { apps, pods } from '../data/store.ts';
 import { readVersion } from '../data/versions.ts';
 import { formatDate } from '../model/format.ts';
-import { performAction, showNotice } from './notices.tsx';
+import { performAction, performAfterClick, showNotice } from './notices.tsx';
 
 const definitionRollbackQuery = `&${definitionRollbackParameter}=true`;
 
@@ -53,7 +53,7 @@ async function assertStillCurrent(shown: StoredVersion): Promise<void> {
 /** Reverts a deployment, and warns of apps whose folder may have other files than their restored version. */
 export async function undo(deployment: string, ids: readonly string[], title: string): Promise<void> {
   const before = ids.flatMap((id) => apps.peek().get(id) ?? pods.peek().get(id)?.spec ?? []);
-  await performAction(`${title}: the previous state is being restored`, async () => {
+  await performAfterClick('Undo this deployment', `${title}: the previous state is being restored`, async () => {
     const { version } = await undoDeployment(deployment, ids);
     for (const current of before.filter((each) => labelledFolder(each) !== undefined)) {
       const isPod = 'containers' in current;

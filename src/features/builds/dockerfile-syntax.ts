@@ -17,7 +17,7 @@ export interface Copy {
   /** The stage or image of `--from`, in lowercase. Without it, the sources are in the context. */
   from: string | undefined;
   sources: string[];
-  /** The absolute path, assuming that the base image has set no working folder. */
+  /** The absolute path, which may begin with `baseWorkdir`. */
   destination: string;
   /** Whether `--exclude` leaves some files out. */
   hasExclusions: boolean;
@@ -33,6 +33,9 @@ export interface Stage {
 }
 
 type Assignment = [name: string, value: string];
+
+/** Stands for the working folder of a base image, which the Dockerfile doesn't tell. */
+export const baseWorkdir = '/<workdir>';
 
 const maxInstructions = 2000;
 const maxSources = 200;
@@ -130,7 +133,7 @@ export function listStages(instructions: readonly Instruction[], args: Record<st
 
 function beginStage(words: readonly string[], earlier: readonly Stage[]): Stage {
   const [base = '', , name] = words.map((word) => word.toLowerCase());
-  return { name, base, workdir: earlier.find((stage) => stage.name === base)?.workdir ?? '/', copies: [] };
+  return { name, base, workdir: earlier.find((stage) => stage.name === base)?.workdir ?? baseWorkdir, copies: [] };
 }
 
 function toCopy({ flags, words }: Instruction, workdir: string): Copy {

@@ -1,9 +1,10 @@
 // Finds the files that git ignores, and that an image has although no `COPY` names them, such as `.env` after `COPY . /app`.
 // A push is refused for these, so they must be certain. Where the Dockerfile leaves a doubt, the image itself is read.
-import { lstat, mkdtemp, readFile, rm } from 'node:fs/promises';
+import { lstat, mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, posix } from 'node:path';
 import { fallBackTo } from '#support/ignored-errors';
+import { groupBy } from '#support/values/group-by';
 import { listContextFiles, listIgnored, readText } from './build-inputs.ts';
 import { findOutermost } from './ignored-inputs.ts';
 import { readDockerignore, readStages } from './image-inputs.ts';
@@ -16,16 +17,32 @@ import { runDocker } from './run-docker.ts';
 /** Each file that is looked up in an image takes a call of `docker`. */
 const maxLookups = 20;
 
-/** @returns the outermost ignored files, and folders with a slash at their end. Those that often have passwords come first. */
-export async function listUnnamedIgnoredPaths(image: BuiltImage, signal: AbortSignal): Promise<string[]> {
+/** The outermost ignored files, and folders with a slash at their end. Those that often have passwords come first. */
+interface IgnoredPaths {
+  shipped: string[];
+  /** The image may have these, but they couldn't be looked up. */
+  unchecked: string[];
+}
+
+export async function listUnnamedIgnoredPaths(image: BuiltImage, signal: AbortSignal): Promise<IgnoredPaths> {
   const copied = await traceIgnoredFiles(image);
   const isCertain = createCertaintyTest(image);
   const certain = new Set(copied.filter(isCertain).map(({ root }) => root));
-  // One file stands for each folder.
-  const doubtful = new Map(copied.filter(({ root }) => !certain.has(root)).map((file) => [file.root, file]));
-  const samples = sortSensitiveFirst([...doubtful.keys()]).map((root) => doubtful.get(root)!);
+  const doubtful = groupBy(
+    copied.filter(({ root }) => !certain.has(root)),
+    ({ root }) => root,
+  );
+  // One file stands for each folder, in each place that it may have.
+  const samples = sortSensitiveFirst([...doubtful.keys()]).flatMap((root) => {
+    const files = doubtful.get(root)!;
+    return files.filter(({ path }) => path === files[0]!.path);
+  });
   const found = await selectFilesInImage(image, samples.slice(0, maxLookups), signal);
-  return sortSensitiveFirst([...certain, ...found.map(({ root }) => root)]);
+  const listRoots = (files: readonly CopiedFile[]) => [...new Set(files.map(({ root }) => root))];
+  return {
+    shipped: sortSensitiveFirst([...certain, ...listRoots(found ?? [])]),
+    unchecked: listRoots(samples.slice(found ? maxLookups : 0)),
+  };
 }
 
 function sortSensitiveFirst(paths: readonly string[]): string[] {
@@ -39,6 +56,7 @@ async function traceIgnoredFiles(image: BuiltImage): Promise<CopiedFile[]> {
   if (roots.has('')) return [];
   const entries = await listContextFiles(image, [...roots]);
   if (entries.length === 0) return [];
+  for (const folder of await listPlaceholderFolders(image.folder, roots)) roots.add(folder);
   const files = entries.map(({ path }) => ({ path, root: findOutermost(roots, path) }));
   const stages = readStages(image);
   const isIgnored = (path: string) => roots.has(findOutermost(roots, path).replace(/\/$/, ''));
@@ -47,6 +65,17 @@ async function traceIgnoredFiles(image: BuiltImage): Promise<CopiedFile[]> {
     for (const source of from === undefined ? sources : [])
       if ((await listMatches(image.folder, source)).every(isIgnored)) namingSources.add(source);
   return traceUnnamedFiles(stages, files, namingSources, image.target);
+}
+
+/** Lists the folders in which git ignores everything but a file such as `.gitkeep`. They count as ignored themselves. */
+async function listPlaceholderFolders(context: string, roots: ReadonlySet<string>): Promise<string[]> {
+  const folders: string[] = [];
+  for (const folder of new Set([...roots].map((root) => posix.dirname(root)))) {
+    const names = folder === '.' ? [] : await readdir(join(context, folder));
+    const isOutput = (name: string) => roots.has(`${folder}/${name}`) || /^\.(gitkeep|keep|gitignore)$/.test(name);
+    if (names.length > 0 && names.every(isOutput)) folders.push(folder);
+  }
+  return folders;
 }
 
 /** Docker's builders differ in which ignore file they read, and an image that was built earlier has other files. */
@@ -58,15 +87,18 @@ function createCertaintyTest(image: BuiltImage): (file: CopiedFile) => boolean {
     isDirect && !isIgnoredByBuildKit(join(image.folder, path)) && !isSelected(classicRules, path);
 }
 
-/** Selects the files that the image has with the same content. The container for reading them is never started. */
+/**
+ * Selects the files that the image has with the same content. The container for reading them is never started.
+ * @returns undefined if the image can't be read
+ */
 async function selectFilesInImage(
   { id, name, folder }: BuiltImage,
   files: readonly CopiedFile[],
   signal: AbortSignal,
-): Promise<CopiedFile[]> {
+): Promise<CopiedFile[] | undefined> {
   if (files.length === 0) return [];
   const created = await runDocker(['create', '--network', 'none', id || name, 'true']);
-  if (created.code !== 0) return [];
+  if (created.code !== 0) return undefined;
   const container = created.stdout.trim();
   const found: CopiedFile[] = [];
   let copies: string | undefined;

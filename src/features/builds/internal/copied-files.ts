@@ -1,6 +1,6 @@
 // Follows the files that git ignores from a build's context through the stages of its Dockerfile.
 import { posix } from 'node:path';
-import type { Copy, Stage } from '../dockerfile-syntax.ts';
+import { baseWorkdir, type Copy, type Stage } from '../dockerfile-syntax.ts';
 import { parsePathRule } from '../path-rules.ts';
 
 interface IgnoredFile {
@@ -11,7 +11,7 @@ interface IgnoredFile {
 }
 
 export interface CopiedFile extends IgnoredFile {
-  /** Where the file lies if no `RUN` has moved it, and if the base image has set no working folder. */
+  /** Where the file lies if no `RUN` has moved it. */
   imagePath: string;
   /** Whether a layer of the stage has the file for certain. One from another stage may have been deleted there. */
   isDirect: boolean;
@@ -39,7 +39,7 @@ export function traceUnnamedFiles(
       copy.sources.flatMap((source) =>
         copy.from === undefined
           ? copyFiles(context, copy, source, namingSources.has(source))
-          : copyFiles(filesByStage.get(copy.from) ?? [], copy, source, !/[*?[]/.test(source)),
+          : copyFiles(placeAlong(filesByStage.get(copy.from) ?? [], source), copy, source, !/[*?[]/.test(source)),
       ),
     );
     const all = [...(filesByStage.get(base) ?? []), ...copied];
@@ -48,7 +48,21 @@ export function traceUnnamedFiles(
   }
   const shipped = filesByStage.get(target?.toLowerCase() ?? String(stages.length - 1)) ?? [];
   const named = new Set(shipped.filter(({ isNamed }) => isNamed).map(({ path }) => path));
-  return shipped.filter(({ path }) => !named.has(path));
+  return placeAlong(
+    shipped.filter(({ path }) => !named.has(path)),
+    '/',
+  );
+}
+
+/** A base image's working folder may be any folder on the way to the source, so its files get a place in each. */
+function placeAlong(files: readonly CopiedFile[], source: string): CopiedFile[] {
+  const names = splitPath(source);
+  const folders = ['', ...names.map((_, i) => `/${names.slice(0, i + 1).join('/')}`)];
+  return files.flatMap((file) =>
+    file.imagePath.startsWith(`${baseWorkdir}/`)
+      ? folders.map((folder) => ({ ...file, imagePath: folder + file.imagePath.slice(baseWorkdir.length) }))
+      : file,
+  );
 }
 
 /** @param namesMatches whether the source names the paths that it matches, unlike `*` */

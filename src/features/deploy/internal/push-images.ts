@@ -19,16 +19,18 @@ const maxNamedFiles = 10;
 export async function checkBeforePush({ env, progress, signal }: OperationContext, image: BuiltImage): Promise<void> {
   const { name, architecture = 'amd64' } = image;
   const { listUnnamedIgnoredPaths } = await import('../../builds/shipped-files.ts');
-  const paths = await listUnnamedIgnoredPaths(image, signal);
-  if (paths.length > 0)
+  const { shipped, unchecked } = await listUnnamedIgnoredPaths(image, signal);
+  if (shipped.length > 0)
     throw new DevclusterError(
       'usage',
       'IMAGE_HAS_IGNORED_FILES',
-      `${name} isn't pushed, since it has files that git ignores: ${formatPaths(paths)}`,
+      `${name} isn't pushed, since it has files that git ignores: ${formatPaths(shipped)}`,
       {
         hint: `Everybody who can pull the image could read them. List them in ${join(image.folder, '.dockerignore')}.\nIf the image needs one, name it in a COPY of its own, as in \`COPY target/app.jar /app/\`.`,
       },
     );
+  if (unchecked.length > 0)
+    progress.warn(`${name} may have files that git ignores: ${formatPaths(unchecked)}. List them in .dockerignore.`);
   const lastStage =
     readText(image.dockerfile)
       ?.match(/^[ \t]*FROM\s.*/gim)

@@ -33,15 +33,19 @@ export async function findLocks(
   const isNamed = (id: string) => listRoots(request).some((root) => isIdInGroup(id, toAbsoluteId(root, '/')));
   if (!deployments.flatMap(listAffectedIds).some(isNamed)) return { locks: [], changes: [] };
   // The comparison loads the schemas of definitions, which most commands don't need.
-  const [{ planRequest }, { differencesOf }, { toStoredForm }] = await Promise.all([
+  const [{ planRequest }, { differencesOf }, { isKnownToDropFields, toStoredForm }] = await Promise.all([
     import('./request-actions.ts'),
     import('../../versions/differences.ts'),
     import('../../planner/dropped-fields.ts'),
   ]);
+  const dropsFields = isKnownToDropFields(await marathon.info());
   const changes = (await planRequest(marathon, request, apps)).filter(({ id, kind, definition }) => {
-    if (kind !== 'replace' || !definition || ['restartApp', 'putPod'].includes(request.kind)) return kind !== 'keep';
-    // A difference in a field that Marathon may drop is no proof of a change.
-    return differencesOf(apps.get(id) as AppInfo, toStoredForm({ ...definition, id })).length > 0;
+    if (!dropsFields || kind !== 'replace' || !definition || ['restartApp', 'putPod'].includes(request.kind))
+      return kind !== 'keep';
+    // A difference in a field that Marathon drops is no change.
+    const stored = apps.get(id) as AppInfo;
+    const keepsExecutorResources = request.kind === 'putGroup' || 'executorResources' in stored;
+    return differencesOf(stored, toStoredForm({ ...definition, id }, keepsExecutorResources)).length > 0;
   });
   const locks = deployments.filter((each) => changes.some(({ id }) => listAffectedIds(each).includes(id)));
   return { locks, changes };

@@ -99,7 +99,8 @@ async function prepareSave({ context, watch, decision }: Save): Promise<Prepared
     context.signal.throwIfAborted();
   }
   const options = await front.readDeployOptions(context);
-  await pushPlannedImages(context, destination, planned);
+  // Without any definition, nobody was asked, so nothing may be pushed.
+  if (planned.definitions.length > 0) await pushPlannedImages(context, destination, planned);
   const warnOfEffects = await beginDeployments(context, destination, planned.definitions, 'watch');
   return { planned, plan, options, warnOfEffects };
 }

@@ -103,6 +103,24 @@ describe('for a target', () => {
   });
 
   it.each([
+    ['COPY dist /app', undefined],
+    ['COPY dist/* /app/', undefined],
+    ['COPY . /app', 'dist/'],
+  ])('with a placeholder in its output folder, an image of %j is refused for: %s', async (step, paths) => {
+    const files = { '.gitignore': 'dist/*\n!dist/.gitkeep', 'dist/.gitkeep': '', 'dist/a.js': '' };
+    const { context, image } = await createProject({ ...files, Dockerfile: `FROM scratch\n${step}` });
+    const refusal = await checkBeforePush(context, image).catch((error: Error) => error.message);
+    expect(refusal?.split('git ignores: ')[1]).toBe(paths);
+  });
+
+  it("warns of a file from a base image's working folder if the image can't be read", async () => {
+    const Dockerfile = 'FROM composer\nCOPY . .\nFROM php\nCOPY --from=0 /app /var/www';
+    const { context, image, warnings } = await createProject({ '.gitignore': '.env', '.env': 'A=1', Dockerfile });
+    await checkBeforePush(context, image);
+    expect(warnings).toEqual([expect.stringContaining('may have files that git ignores: .env.')]);
+  });
+
+  it.each([
     ['COPY . /app', '.env, a.jar, src/local.yml, target/'],
     ['ADD ["./", "/app"]', '.env, a.jar, src/local.yml, target/'],
     ['COPY * /app/', '.env, a.jar, src/local.yml, target/'],

@@ -175,6 +175,7 @@ describe('an abandoned stop of an app with a volume', () => {
     };
     const marathon = {
       ...emptyState,
+      info: async () => ({ version: '1.11.24' }),
       deployments: async () => [{ id: 'old', affectedApps: ['/db'] }],
       pods: async () => [],
       async appsWithTasks() {
