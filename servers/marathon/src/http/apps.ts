@@ -138,8 +138,9 @@ async function updateOneApp(context: ApiContext, request: HttpRequest, mayCreate
   const scheduler = context.scheduler();
   const { marathon } = scheduler;
   const id = readIdParameter(request);
-  const partial = mayCreate ? readBooleanParameter(request, 'partialUpdate', true) : true;
   const existed = appOf(marathon, id) !== undefined;
+  // A PUT that creates its app has a complete definition.
+  const partial = mayCreate ? readBooleanParameter(request, 'partialUpdate', true) && existed : true;
   const update = valueOrThrow(readAppUpdate(json, id, createReadContext(marathon), partial && existed));
   const restoredApp = await loadVersionToRestore(scheduler, id, update);
   // For a PATCH of an unknown app, upstream Marathon reports the errors of a complete definition before the 404.

@@ -5,7 +5,16 @@
 
 import { completeApp, completePod, type Roles } from '#protocols/marathon/definition/complete';
 import { createErrorCollector, type ErrorCollector, pathOrRoot } from '#protocols/marathon/definition/json-check';
-import { isChildOf, isRoot, toAbsoluteId, topLevelOf, validatePathId } from '#protocols/marathon/definition/path-id';
+import {
+  isChildOf,
+  isIdInGroup,
+  isRoot,
+  joinPathId,
+  splitPathId,
+  toAbsoluteId,
+  topLevelOf,
+  validatePathId,
+} from '#protocols/marathon/definition/path-id';
 import { okResult, problems, type Result, validationFailure } from '#protocols/marathon/definition/problem';
 import type { RawGroupUpdate } from '#protocols/marathon/definition/raw';
 import { checkGroupUpdate } from '#protocols/marathon/definition/schema';
@@ -37,7 +46,6 @@ function changesServices(update: RawGroupUpdate): boolean {
     update.version !== undefined ||
     update.scaleBy !== undefined ||
     update.apps !== undefined ||
-    update.pods !== undefined ||
     (update.groups ?? []).some(changesServices)
   );
 }
@@ -45,7 +53,7 @@ function changesServices(update: RawGroupUpdate): boolean {
 /** What stays the same while the nested groups of one request are validated. */
 interface UpdateValidation {
   readonly context: ReadContext;
-  /** Whether any part of the request adds, removes or modifies apps or pods. */
+  /** Whether any part of the request adds, removes or modifies apps. Upstream doesn't count pods. */
   readonly hasServiceChanges: boolean;
   readonly errors: ErrorCollector;
 }
@@ -68,7 +76,8 @@ function validateGroupUpdate(update: RawGroupUpdate, base: PathId, path: string,
   }
   if (update.enforceRole === true && !isTopLevel(id))
     errors.add(`${path}/enforceRole`, `enforceRole can only be set for top-level groups, and ${id} is not top-level`);
-  const existing = getGroup(context.root, id);
+  // Upstream only looks up a group whose update has an id.
+  const existing = update.id !== undefined && getGroup(context.root, id);
   const changesEnforceRole =
     existing && update.enforceRole !== undefined && update.enforceRole !== (existing.enforceRole ?? false);
   if (hasServiceChanges && changesEnforceRole)
@@ -85,10 +94,12 @@ function validateGroupUpdate(update: RawGroupUpdate, base: PathId, path: string,
   update.groups?.forEach((group, index) => {
     const at = `${path}/groups(${index})`;
     if (group.id === undefined) errors.add(`${at}/id`, 'not defined');
-    else if (!isChildOf(group.id, id)) errors.add(`${at}/id`, `Identifier is not child of '${id}'`);
+    else if (!isBelow(toAbsoluteId(group.id, id), id)) errors.add(`${at}/id`, `Identifier is not child of '${id}'`);
     validateGroupUpdate(group, id, at, validation);
   });
 }
+
+const isBelow = (id: PathId, group: PathId) => id !== group && isIdInGroup(id, group);
 
 const listMembers = (group: unknown, member: string): unknown[] =>
   isObject(group) && Array.isArray(group[member]) ? group[member] : [];
@@ -196,15 +207,25 @@ function* buildSubgroups(
   context: ReadContext,
 ): Interruptible<Result<Group['groups']>> {
   if (!update.groups) return okResult(current?.groups ?? {});
+  const depthOf = (child: RawGroupUpdate) => splitPathId(groupUpdatePath(child, id)).length;
   const groups: Record<PathId, Group> = {};
-  for (const child of update.groups) {
+  // A group such as `x` comes before `x/y`, which it would otherwise replace.
+  for (const child of update.groups.toSorted((a, b) => depthOf(a) - depthOf(b))) {
     const childId = groupUpdatePath(child, id);
-    const target = { id: childId, current: current?.groups[childId] };
+    const target = { id: childId, current: getGroup(context.root, childId) };
     const group = yield* applyStructuralUpdate(child, target, groupRoles, context);
     if (!group.ok) return group;
-    groups[childId] = group.value;
+    Object.assign(groups, nestGroup(id, groups, group.value, context));
   }
   return okResult(groups);
+}
+
+/** Returns the subgroup of `parent` that is `group` or leads to it, by its id. It creates the groups in between. */
+function nestGroup(parent: PathId, subgroups: Group['groups'], group: Group, context: ReadContext): Group['groups'] {
+  const id = joinPathId(splitPathId(group.id).slice(0, splitPathId(parent).length + 1));
+  if (id === group.id) return { [id]: group };
+  const between = subgroups[id] ?? emptyGroup(id, context.now, findEnclosingRoles(id, context).enforced);
+  return { [id]: { ...between, groups: { ...between.groups, ...nestGroup(id, between.groups, group, context) } } };
 }
 
 /** Builds a group from an update that lists members, as opposed to one that scales or reverts the group. */

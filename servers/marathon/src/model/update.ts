@@ -5,7 +5,7 @@
 import { completeApp, withAbsolutePaths } from '#protocols/marathon/definition/complete';
 import type { ModelConfig } from '#protocols/marathon/definition/config';
 import { modernizeUpdate } from '#protocols/marathon/definition/modernize';
-import { serializeApp } from '#protocols/marathon/definition/normalize';
+import { defaultContainer, serializeApp, usesHostNetwork } from '#protocols/marathon/definition/normalize';
 import { rootPath, toAbsoluteId } from '#protocols/marathon/definition/path-id';
 import { okResult, problems, type Result, validationFailure } from '#protocols/marathon/definition/problem';
 import type { RawApp, RawAppUpdate } from '#protocols/marathon/definition/raw';
@@ -106,7 +106,14 @@ function toRequestBody(app: AppDefinition): RawApp {
  */
 function mergeUpdate(app: AppDefinition, update: RawAppUpdate): RawApp {
   const { executorResources: _e, resourceLimits: _l, ...kept } = toRequestBody(app);
-  return { ...kept, ...update, id: app.id };
+  return withDefaultContainer({ ...kept, ...update, id: app.id });
+}
+
+/** Unlike a complete definition, a partial update gets its container before the validation, so its checks find a port. */
+function withDefaultContainer(raw: RawApp): RawApp {
+  return raw.container || usesHostNetwork({ networks: raw.networks ?? [] })
+    ? raw
+    : { ...raw, container: defaultContainer };
 }
 
 /**
@@ -123,7 +130,7 @@ export function updateApp(
   if (!existing) {
     if (!mode.create) return { ok: false, problem: problems.unknownApp(id) };
     const { version: _, ...raw } = update;
-    return completeWithRoles({ ...raw, id }, context);
+    return completeWithRoles(mode.partial ? withDefaultContainer({ ...raw, id }) : { ...raw, id }, context);
   }
   const restored = mode.partial ? versionToRestore(update) : undefined;
   if (restored !== undefined) {

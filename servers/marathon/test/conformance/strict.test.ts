@@ -124,8 +124,44 @@ test.each<[string, Example['route'], object]>([
     }),
   ],
   ['a dependency with capitals', 'group', { dependencies: ['/My_DB'] }],
+  [
+    'the same Mesos check twice',
+    'replace',
+    idleApp({
+      healthChecks: [
+        { protocol: 'MESOS_HTTP', port: 80 },
+        { port: 80, protocol: 'MESOS_HTTP' },
+      ],
+    }),
+  ],
+  ['a health check of the default mapping', 'partial', idleApp({ id: '/shop/web', networks, healthChecks: [{}] })],
+  ['a `check` of the default mapping', 'replace', idleApp({ networks, check: { tcp: { portIndex: 0 } } })],
 ])('accepts %s, as the upstream Marathon does', async (_, route, body) => {
   expect(await put(route, body)).toBe('accepted');
+});
+
+test('refuses a health check of the default mapping in a complete definition', async () => {
+  const { status } = await all.marathon.call('PUT', '/v2/apps/shop/web', idleApp({ networks, healthChecks: [{}] }));
+  expect(status).toBe(422);
+});
+
+test('moves an app with a readiness check to a bridge network', async () => {
+  await put('replace', idleApp({ readinessChecks: [{ portName: 'default' }] }));
+  expect(await put('partial', { id: '/shop/web', networks: [{ mode: 'container/bridge' }] })).toBe('accepted');
+});
+
+test('creates the groups between a group and a nested one', async () => {
+  const groups = ['x/y/z', 'x'].map((id) => ({ id, apps: [idleApp({ id: 'web' })] }));
+  expect(await put('group', { groups })).toBe('accepted');
+  expect(await get('/v2/groups/shop/x')).toMatchObject({
+    apps: [{ id: '/shop/x/web' }],
+    groups: [{ id: '/shop/x/y', groups: [{ id: '/shop/x/y/z', apps: [{ id: '/shop/x/y/z/web' }] }] }],
+  });
+});
+
+test('changes enforceRole along with the apps of a group without an id', async () => {
+  await put('group', {});
+  expect(await put('group', { enforceRole: true, apps: [idleApp({ id: 'web' })] })).toBe('accepted');
 });
 
 test('leaves a pod as it is when its group is read and put back', async () => {

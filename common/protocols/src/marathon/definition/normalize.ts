@@ -128,7 +128,8 @@ export function defaultUnreachable(hasPersistentVolume: boolean): UnreachableStr
 /** One port mapping named `default`, for a container that needs one and declares none. */
 export const defaultPortMappings = [schema.portMapping.of({ name: 'default' })];
 
-const defaultContainer = schema.container.of({ type: 'MESOS', portMappings: defaultPortMappings });
+/** The container of an app that leaves the host network without naming one. */
+export const defaultContainer = schema.container.of({ type: 'MESOS', portMappings: defaultPortMappings });
 
 type Fields = typeof appFields;
 type WithDefaults = {

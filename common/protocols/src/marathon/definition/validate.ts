@@ -2,12 +2,12 @@
  * The rules for a well-typed definition, with Marathon's own messages. Source: api/v2/validation/*.scala,
  * state/AppDefinition.scala of Marathon.
  */
-import { sameUnordered } from '#support/values/same-json';
+import { sameJson, sameUnordered } from '#support/values/same-json';
 import type { AppDefinition, FieldErrors, ReadinessCheck } from '../types.ts';
 import type { ModelConfig } from './config.ts';
 import { validateConstraint } from './constraint-errors.ts';
 import { createErrorCollector, type ErrorCollector } from './json-check.ts';
-import { defaultUpgrade, isResident, withDefaults } from './normalize.ts';
+import { defaultUpgrade, isResident, usesHostNetwork, withDefaults } from './normalize.ts';
 import { rootPath, splitPathId, validatePathId } from './path-id.ts';
 import type { RawApp, RawAppUpdate } from './raw.ts';
 import {
@@ -127,8 +127,8 @@ function checkHealthChecks(raw: RawApp, errors: ErrorCollector): void {
   const isDocker = raw.container?.type === 'DOCKER';
   const checks = raw.healthChecks ?? [];
   // A check needs an index within the app's ports, or a port number, unless the app has exactly one port.
-  const hasPort = ({ port, portIndex }: { port?: number; portIndex?: number }) =>
-    portIndex === undefined ? port !== undefined || portCount === 1 : portIndex < portCount;
+  const hasPort = ({ port, portIndex }: { port?: number; portIndex?: number }, count = portCount) =>
+    portIndex === undefined ? port !== undefined || count === 1 : portIndex < count;
   checks.forEach((check, index) => {
     const path = `/healthChecks(${index})`;
     const { protocol } = check;
@@ -143,9 +143,13 @@ function checkHealthChecks(raw: RawApp, errors: ErrorCollector): void {
       errors.add(path, `illegal protocol ${protocol} specified with command`);
   });
   const mesosChecks = checks.filter((check) => check.command === undefined && check.protocol.startsWith('MESOS_'));
-  if (mesosChecks.length > 1) errors.add('/', 'AppDefinition can contain at most one Mesos health check');
+  // Upstream reads the checks as a set, so a repeated one counts once.
+  if (mesosChecks.some((check) => !sameJson(check, mesosChecks[0])))
+    errors.add('/', 'AppDefinition can contain at most one Mesos health check');
   const target = raw.check?.http ?? raw.check?.tcp;
-  if (target && !hasPort(target))
+  // Upstream validates `check` after it has added the default container, which has one port.
+  const getsDefaultContainer = !raw.container && !usesHostNetwork({ networks: raw.networks ?? [] });
+  if (target && !hasPort(target, getsDefaultContainer ? 1 : portCount))
     errors.add('/check', 'check port index must address an element of the ports array or container port mappings.');
   if (raw.check && isDocker) errors.add('/', "AppDefinition must not use 'checks' if using docker");
 }
@@ -285,7 +289,7 @@ function checkAcceptedRoles(
     const messages = validateRoleName(role);
     if (messages.length > 0) errors.add(`/acceptedResourceRoles(${index})`, ...messages);
   });
-  if (hasPersistentVolume && acceptedRoles.length > 0 && !(acceptedRoles.length === 1 && acceptedRoles[0] === '*'))
+  if (hasPersistentVolume && acceptedRoles.some((role) => role !== '*'))
     errors.add('/acceptedResourceRoles', 'A resident app must have `acceptedResourceRoles = ["*"]`.');
 }
 

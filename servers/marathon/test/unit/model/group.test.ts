@@ -248,7 +248,7 @@ describe('an update of a group', () => {
     expect(getGroup(made, '/dev/sub')).not.toHaveProperty('enforceRole');
     const kept = accepted(change(made, '/dev', { apps: [{ id: 'y', cmd: 'sleep 1' }] }));
     expect(getApp(kept, '/dev/y')?.role).toBe('dev');
-    expect(problemOf(change(made, '/dev', { enforceRole: false, apps: [] })).body).toMatchObject({
+    expect(problemOf(change(made, '/dev', { id: '/dev', enforceRole: false, apps: [] })).body).toMatchObject({
       details: [{ path: '/enforceRole' }],
     });
     expect(problemOf(change(root, '/shop', { groups: [{ id: 'db', enforceRole: true }] })).body).toMatchObject({

@@ -1,7 +1,7 @@
 /** The differences that need no warning, since nothing that passes here fails upstream because of them. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Exchange, Mismatch } from './mismatches.ts';
-import { type Definitions, isFields, type Step } from './sequence.ts';
+import type { Definitions, Step } from './sequence.ts';
 
 /** Two ways of storing the same thing. */
 const equivalents: { path: RegExp; upstream: unknown; embedded: unknown; reason: string }[] = [
@@ -51,24 +51,6 @@ const refusals: {
     reason: 'Both refuse an invalid patch of an app that is missing.',
   },
   {
-    upstream: /^200 /,
-    embedded: /^422 .*enforceRole cannot be modified/,
-    applies: ({ body }) => isFields(body) && body.id === undefined,
-    reason: 'Only the embedded Marathon refuses to change enforceRole along with apps in a group without an id.',
-  },
-  {
-    upstream: /^200 /,
-    embedded: /^422 .*enforceRole cannot be modified/,
-    applies: ({ body }) => listsPods(body),
-    reason: 'Only the embedded Marathon refuses to change enforceRole along with pods.',
-  },
-  {
-    upstream: /^20[01] /,
-    embedded: /^422 .*check port ind(ex|ices) must address/,
-    applies: ({ body }) => hasNetworkWithoutContainer(body),
-    reason: 'Only the embedded Marathon refuses to check the default port of a network without a container.',
-  },
-  {
     upstream: /^422 .*Path needs to be top-level/,
     embedded: /^404 .*Group .* does not exist/,
     reason: 'Both refuse to patch a nested group that is missing.',
@@ -94,13 +76,6 @@ const refusals: {
 
 function listsPods(body: unknown): boolean {
   return JSON.stringify(body ?? {}).includes('"pods":');
-}
-
-function hasNetworkWithoutContainer(body: unknown): boolean {
-  if (Array.isArray(body)) return body.some(hasNetworkWithoutContainer);
-  if (!isFields(body)) return false;
-  const { container, networks = [], apps, groups } = body;
-  return (!container && JSON.stringify(networks).includes('"container')) || hasNetworkWithoutContainer([apps, groups]);
 }
 
 function findEquivalence({ path, upstream, embedded }: Mismatch): string | undefined {
