@@ -2,7 +2,6 @@ version: 1
 name: notes
 apps: [marathon.json]
 samples: false
-strict: true
 runtime: docker
 
 build:

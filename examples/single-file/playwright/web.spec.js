@@ -14,10 +14,10 @@ test.afterAll(() => cluster?.stop());
 test('the app answers', async () => {
   await cluster.deploy({
     id: 'web',
-    cmd: `exec node -e "http.createServer((q, s) => s.end('hello')).listen(process.env.PORT0, process.env.HOST)"`,
+    cmd: `exec node -e "for (const host of new Set([process.env.HOST, '127.0.0.1'])) http.createServer((q, s) => s.end('hello')).listen(process.env.PORT0, host)"`,
     cpus: 0.1,
     mem: 64,
-    healthChecks: [{ protocol: 'HTTP', path: '/', intervalSeconds: 1 }],
+    healthChecks: [{ protocol: 'MESOS_HTTP', path: '/', intervalSeconds: 1 }],
   });
   const { tasks } = await cluster.waitFor('web');
   const answer = await fetch(`http://${tasks[0].host}:${tasks[0].ports[0]}/`);

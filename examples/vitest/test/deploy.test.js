@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 
 const cluster = await useCluster();
 
-const server = `exec node -e "require('http').createServer((q, s) => s.end('hello\\n')).listen(process.env.PORT0, process.env.HOST)"`;
+const server = `exec node -e "for (const host of new Set([process.env.HOST, '127.0.0.1'])) require('http').createServer((q, s) => s.end('hello\\n')).listen(process.env.PORT0, host)"`;
 
 describe('an app', () => {
   it('answers once it is deployed', async () => {
@@ -12,7 +12,7 @@ describe('an app', () => {
       cmd: server,
       cpus: 0.1,
       mem: 64,
-      healthChecks: [{ protocol: 'HTTP', path: '/', intervalSeconds: 1 }],
+      healthChecks: [{ protocol: 'MESOS_HTTP', path: '/', intervalSeconds: 1 }],
     });
     const app = await cluster.waitFor('web');
     const { tasks } = await cluster.marathon.app(app.id);

@@ -43,6 +43,7 @@ interface SampleApp {
   id: string;
   instances?: number;
   mem: number;
+  healthChecks?: { protocol: string; delaySeconds?: number }[];
   args?: [node: string, program: string];
 }
 
@@ -66,7 +67,7 @@ function withLessMemory({ apps = [], groups = [], ...rest }: SampleGroup): Sampl
   };
 }
 
-/** Converts the Node.js samples to Docker apps. */
+/** Converts the Node.js samples to Docker apps. Marathon checks them, since an upstream agent may lack curl. */
 function inContainers({ apps = [], groups = [], ...rest }: SampleGroup, image: string): SampleGroup {
   return {
     ...rest,
@@ -74,6 +75,10 @@ function inContainers({ apps = [], groups = [], ...rest }: SampleGroup, image: s
       app.args
         ? {
             ...app,
+            healthChecks: (app.healthChecks ?? []).map(({ delaySeconds: _, ...check }) => ({
+              ...check,
+              protocol: 'HTTP',
+            })),
             networks: [{ mode: 'host' }],
             container: { type: 'DOCKER', docker: { image } },
           }

@@ -29,4 +29,7 @@ portDefinitions: []
 container:
   type: MESOS
   volumes: [{ containerPath: data, mode: RW, persistent: { size: "{{options.disk}}" } }]
-healthChecks: [{ protocol: TCP, port: "{{options.port}}", intervalSeconds: 2, gracePeriodSeconds: 300 }]
+healthChecks:
+  - { protocol: TCP, port: "{{options.port}}", intervalSeconds: 2, gracePeriodSeconds: 300 }
+  # Strict mode needs a check that Mesos runs. On its own, that one could reach your own server at 127.0.0.1.
+  - { protocol: MESOS_TCP, port: "{{options.port}}", delaySeconds: 0, intervalSeconds: 2, gracePeriodSeconds: 300 }

@@ -20,4 +20,7 @@ portDefinitions: [{ name: http, port: 9090 }]
 container:
   type: MESOS
   volumes: [{ containerPath: data, mode: RW, persistent: { size: "{{options.disk}}" } }]
-healthChecks: [{ protocol: HTTP, path: /-/ready, intervalSeconds: 2, gracePeriodSeconds: 60 }]
+healthChecks:
+  - { protocol: HTTP, path: /-/ready, intervalSeconds: 2, gracePeriodSeconds: 60 }
+  # Strict mode needs a check that Mesos runs. On its own, that one could reach your own server at 127.0.0.1.
+  - { protocol: MESOS_TCP, delaySeconds: 0, intervalSeconds: 2, gracePeriodSeconds: 60 }

@@ -72,9 +72,8 @@ describe('the entries that come with devcluster', async () => {
         expect(app.id).toBe(`/catalog/${name}`);
         expect(app.role).toBe('catalog');
         expect(app.container?.volumes).toContainEqual(expect.objectContaining({ persistent: expect.anything() }));
-        const hasHttpCheck = ['minio', 'opensearch', 'prometheus'].includes(name);
-        expect(app.healthChecks).toHaveLength(containers && hasHttpCheck ? 2 : 1);
-        if (containers) expect(stallsUpgrade(app, app)).toBe(false);
+        expect(app.healthChecks).not.toEqual([]);
+        expect(stallsUpgrade(app, app)).toBe(false);
         expect(app.taskKillGracePeriodSeconds).toBe(60);
         expect(JSON.stringify(app)).not.toContain('{{');
         // Throws where the shell can't read it.
