@@ -269,8 +269,9 @@ export const settings = {
   },
   strict: {
     kind: 'boolean',
+    default: true,
     description:
-      "Whether it is an error if Marathon 1.11 would refuse or ignore a part of a definition, or never finish its upgrade; also for --target. The cluster's API then refuses what that Marathon refuses. Default: false",
+      "Whether it is an error if Marathon 1.11 would refuse or ignore a part of a definition, or never finish its upgrade. The cluster's API then refuses what that Marathon refuses. For a target of another version, the default is false",
   },
   parallel: {
     kind: 'boolean',

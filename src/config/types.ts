@@ -114,6 +114,7 @@ export interface ClusterConfig {
   /** Jobs, such as migrations, that run before their apps are created or changed; never for a target. */
   prepare?: readonly Preparation[] | undefined;
   /** Whether definitions that would fail on Marathon 1.11 are errors. */
+  /** A record of 0.13.0 or earlier may lack it. That cluster's Marathon is lenient until the next `up`. */
   strict?: boolean | undefined;
   /** Whether `up` deploys the apps at once, as far as their `dependencies` allow. */
   parallel?: boolean | undefined;

@@ -155,7 +155,7 @@ describe.skipIf(none)('in a cluster in Docker', () => {
     ],
     pods: [
       {
-        id: 'pod',
+        id: '/reach/pod',
         scheduling: { placement: { constraints: [{ fieldName: 'node', operator: 'LIKE', value: 'node-1' }] } },
         networks: [{ mode: 'container/bridge' }],
         volumes: [{ name: 'box' }],
@@ -199,7 +199,9 @@ describe.skipIf(none)('in a cluster in Docker', () => {
     image = node.Config.Image;
     agent = node.NetworkSettings.Networks[`devcluster-${workspace.cluster}`]!.IPAddress;
     const file = join(workspace.folder, 'reach.json');
-    await writeFile(file, JSON.stringify(definitions()));
+    // Marathon ignores the pods of a group.
+    const { pods, ...group } = definitions();
+    await writeFile(file, JSON.stringify([group, ...pods]));
     await workspace.spawn('deploy', file, '--json').json();
     for (const app of await workspace.run('apps', '--json').json<App[]>()) apps.set(app.id.replace('/reach/', ''), app);
     const client = (await containerOf(`devcluster.cluster=${workspace.cluster}`, taskOf('client').id)).id;
@@ -360,8 +362,8 @@ describe.skipIf(none)('in a cluster in Docker', () => {
     removeAfterTest(workspace, '/lost');
     const file = join(workspace.folder, 'lost.json');
     const broken = { ...podContainer('broken', 'true'), image: { kind: 'DOCKER', id: 'localhost:1/no/such' } };
-    const pod = { id: 'pair', volumes: [{ name: 'box' }], containers: [podContainer('fine', 'sleep 1000'), broken] };
-    await writeFile(file, JSON.stringify({ id: '/lost', pods: [pod] }));
+    const pod = { id: '/lost/pair', volumes: [{ name: 'box' }], containers: [podContainer('fine', 'sleep 1000'), broken] };
+    await writeFile(file, JSON.stringify(pod));
     const { code, stderr } = await workspace.spawn('deploy', file);
     expect([code, stderr]).toEqual([7, expect.stringMatching(/\/lost\/pair: broken .*localhost:1\/no\/such/)]);
   });

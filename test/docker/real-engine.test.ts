@@ -100,6 +100,8 @@ describe.skipIf(none)('a cluster of real programs', () => {
       // Every published port costs the engine time, and few are used here.
       JSON.stringify({
         ...settings,
+        // One test deploys an entry that stalls.
+        strict: false,
         samples: false,
         nodes: [{ ports: 8 }, { ports: 8 }, { ports: 8 }],
         components: { ...settings.components, ...(!hasConsole && { console: false }) },

@@ -384,7 +384,7 @@ describe('the catalog', () => {
       role: 'catalog',
       portDefinitions: [{ port: 80, name: 'http' }],
       container: { type: 'MESOS', volumes: [{ containerPath: 'data', mode: 'RW', persistent: { size: 10 } }] },
-      healthChecks: [{ protocol: 'HTTP', path: '/', intervalSeconds: 1 }],
+      healthChecks: [{ protocol: 'MESOS_HTTP', path: '/', intervalSeconds: 1 }],
     });
     await writeFile(
       join(workspace.folder, 'greeter', 'README.md'),

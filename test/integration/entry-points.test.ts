@@ -31,7 +31,8 @@ const git = (...args: string[]) =>
     cwd: workspace.folder,
     encoding: 'utf8',
   });
-const settings = { nodes: 1, timeouts: { deployment: Number(deadlineSeconds) } };
+// Every entry point must give the same warnings, which strict mode would turn into errors.
+const settings = { nodes: 1, strict: false, timeouts: { deployment: Number(deadlineSeconds) } };
 const unusedSecret = { secrets: { UNUSED: { env: 'NOT_SET' } } };
 const configure = (more: object = {}) =>
   writeFile(join(workspace.folder, 'devcluster.yml'), JSON.stringify({ samples: false, ...settings, ...more }));

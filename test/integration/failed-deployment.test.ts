@@ -162,7 +162,7 @@ describe('with a changed configuration', () => {
       deploy('rolled-back', { ...healthy, env: { VERSION: 'second' } }),
       crashAfterDeployment(),
     ]);
-    expect(undone.stderr).toContain('What ran before runs again');
+    expect(undone.stderr).toContain('runs again');
     await workspace.run('rollback', '/rolled-back', '--json').json();
     for (const id of ids) expect(await healthyTasksOf(id)).toHaveLength(1);
   });

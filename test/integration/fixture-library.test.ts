@@ -256,12 +256,9 @@ describe('a cluster of one node', { tags: ['release'] }, () => {
     expect((await cluster.deploy(job('job')))[0]?.state).toBe('success');
   });
 
-  it('warns of fields that Marathon ignores', async () => {
-    const texts: unknown[] = [];
-    const spy = vi.spyOn(process.stderr, 'write').mockImplementation((text) => texts.push(text) > 0);
+  it('rejects fields that Marathon ignores', async () => {
     const app = { ...job('job'), instance: 2 };
-    await cluster.deploy(app).finally(() => spy.mockRestore());
-    expect(texts).toContain("devcluster: definition: Marathon ignores 'instance' of /job, did you mean instances?\n");
+    await expect(cluster.deploy(app)).rejects.toThrow("Marathon ignores 'instance' of /job, did you mean instances?");
   });
 
   const resources = { cpus: 0.1, mem: 16 };

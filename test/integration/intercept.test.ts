@@ -61,7 +61,7 @@ const db = {
   role: 'data',
   cmd: `echo started >> data/rows && ${serve("q.headers.host + ' ' + fs.readFileSync('data/rows', 'utf8').trim().split('\\\\n').length")}`,
   container: { type: 'MESOS', volumes: [{ containerPath: 'data', mode: 'RW', persistent: { size: 10 } }] },
-  healthChecks,
+  healthChecks: healthChecks.map((check) => ({ ...check, protocol: 'MESOS_HTTP' })),
   labels: { HAPROXY_GROUP: 'external', HAPROXY_0_VHOST: 'db.example.com' },
 };
 

@@ -14,6 +14,8 @@ let workspace: Workspace;
 
 beforeAll(async () => {
   workspace = await createWorkspace();
+  // Only a lenient cluster keeps the running instance when it scales down.
+  await writeFile(join(workspace.folder, 'devcluster.yml'), 'strict: false');
   await workspace.run('up', '--no-samples', '--json').json();
 });
 afterEach(async () => {

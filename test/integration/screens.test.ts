@@ -105,6 +105,8 @@ describe.skipIf(none)('a terminal', () => {
   describe('with a cluster', () => {
     beforeAll(async () => {
       workspace = await createWorkspace();
+      // Some screens are about the warnings of misspelt fields.
+      writeFileSync(join(workspace.folder, 'devcluster.yml'), 'strict: false');
       await workspace.run('up', '--nodes', '1', '--json').json();
     });
     beforeEach(createProject);

@@ -1,8 +1,9 @@
 // Strict mode, and the warnings that it turns into errors, on clusters of local processes.
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import { startCluster } from '../../src/fixture/index.ts';
+import { statePaths } from '../../src/runtime/paths.ts';
 import { skippedWithout } from '../support/skipped.ts';
 import { openTerminal, withoutEscapes } from '../support/terminal.ts';
 import { it } from './fixture.ts';
@@ -33,7 +34,7 @@ async function expectViolation(workspace: Workspace, args: string[], text: strin
 }
 
 it('rejects a project before any job runs or any app is sent', async ({ workspace }) => {
-  const url = await up(workspace);
+  const url = await up(workspace, { strict: false });
   write(workspace, 'first.json', plainApp('/first'));
   write(workspace, 'web.json', plainApp('/web', stalling));
   expect(await workspace.run('diff', 'web.json')).toMatchObject({ code: 0 });
@@ -60,7 +61,7 @@ it('rejects a project before any job runs or any app is sent', async ({ workspac
   await watch;
 
   write(workspace, 'devcluster.yml', { strict: false });
-  await expectViolation(workspace, ['diff', 'web.json'], 'stays strict until');
+  await expectViolation(workspace, ['diff', 'web.json'], 'set `strict: false` and run');
 
   const toSettings = (fields: object) =>
     Object.entries(fields).flatMap(([name, value]) => ['--set', `${name}=${JSON.stringify(value)}`]);
@@ -70,7 +71,7 @@ it('rejects a project before any job runs or any app is sent', async ({ workspac
 
 it('fails `run` with the explanation alone, and writes no report', async ({ workspace }) => {
   write(workspace, 'web.json', plainApp('/web', stalling));
-  write(workspace, 'devcluster.yml', { nodes: 1, strict: true, apps: ['web.json'] });
+  write(workspace, 'devcluster.yml', { nodes: 1, apps: ['web.json'] });
   const { code, stderr } = await workspace.spawn('run', '--', 'touch', 'ran');
   expect({ code, stderr }).toEqual({ code: 2, stderr: expect.stringContaining('Strict mode rejects') });
   expect(stderr).not.toContain('its apps failed to deploy');
@@ -78,7 +79,7 @@ it('fails `run` with the explanation alone, and writes no report', async ({ work
 });
 
 it('keeps older apps and their data usable when it is turned on and off', async ({ workspace }) => {
-  const url = await up(workspace);
+  const url = await up(workspace, { strict: false });
   const post = async () => {
     const body = JSON.stringify(plainApp('/posted', { ...refused, instances: 0 }));
     const headers = { 'Content-Type': 'application/json', Connection: 'close' };
@@ -86,7 +87,11 @@ it('keeps older apps and their data usable when it is turned on and off', async 
   };
   await deploy(workspace, volumeApp('/data/db', refused));
   const texts = fillVolumes(workspace, 'kept');
-  await up(workspace, { strict: true });
+  // The record of an earlier release lacks the setting.
+  const recordFile = join(statePaths(workspace.environment).cluster(workspace.cluster).folder, 'cluster.json');
+  const record = JSON.parse(readFileSync(recordFile, 'utf8'));
+  writeFileSync(recordFile, JSON.stringify({ ...record, config: { ...record.config, strict: undefined } }));
+  await up(workspace);
   expect(await post()).toBe(422);
   const commands = [
     'stop /data/db',
@@ -106,7 +111,7 @@ it('keeps older apps and their data usable when it is turned on and off', async 
   expect(Object.keys(await listRunningTasks(workspace)).filter((id) => id.startsWith('/shop'))).toEqual([
     '/shop/front/new',
   ]);
-  await up(workspace);
+  await up(workspace, { strict: false });
   expect(await post()).toBe(201);
   expect(readVolumes(workspace)).toEqual(texts);
 });
@@ -134,7 +139,6 @@ it("rejects a definition in the library, whose reset still recreates an app with
 }) => {
   const cluster = await startCluster({
     nodes: 1,
-    strict: true,
     apps: [plainApp('/data/db', { role: 'data' })],
     stateHome: workspace.stateHome,
   });
@@ -151,13 +155,13 @@ it("rejects a definition in the library, whose reset still recreates an app with
 it.skipIf(skippedWithout('python3', 'warnings in a terminal'))(
   'says the warnings of unchanged apps in one line in a terminal',
   async ({ workspace }) => {
-    await up(workspace);
+    await up(workspace, { strict: false });
     write(
       workspace,
       'apps.json',
       [...'abcde'].map((name) => plainApp(`/${name}`, { ...(name === 'a' ? { typo: 1 } : refused), instances: 0 })),
     );
-    write(workspace, 'devcluster.yml', { nodes: 1, samples: false, apps: ['apps.json'] });
+    write(workspace, 'devcluster.yml', { nodes: 1, samples: false, strict: false, apps: ['apps.json'] });
     const listWarnings = async (command: string) => {
       const terminal = openTerminal([process.execPath, bin, command], {
         cwd: workspace.folder,

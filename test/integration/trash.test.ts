@@ -215,7 +215,7 @@ describe('other data', { tags: ['release'] }, () => {
     const deployAs = async (id: string, containerPath: string) => {
       const container = { type: 'MESOS', volumes: [{ containerPath, mode: 'RW', persistent: { size: 5 } }] };
       const app = { id, role: 'keep', mem: 16, ...sleepAfter(`echo ${id} >> ${containerPath}/rows`), container };
-      await write('group.json', { id: '/keep', apps: [app] });
+      await write('group.json', { id: '/keep', enforceRole: true, apps: [app] });
       return workspace.run('deploy', 'group.json');
     };
     const readRows = async () => (await workspace.spawn('exec', '/keep/new', '--', 'cat', 'db/rows')).stdout;

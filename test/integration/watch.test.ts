@@ -12,7 +12,9 @@ let workspace: Workspace;
 
 beforeAll(async () => {
   workspace = await createWorkspace();
-  await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json();
+  // Only a lenient cluster takes a group with a pod.
+  writeFileSync(join(workspace.folder, 'lenient.yml'), 'strict: false');
+  await workspace.run('up', '--config', 'lenient.yml', '--nodes', '1', '--no-samples', '--json').json();
 });
 afterAll(() => workspace.close());
 

@@ -133,7 +133,6 @@ export const notRun: readonly (readonly [page: Page, text: string, reason: strin
   [serviceContainer, 'docker build', 'pulls its base image; test/docker/fixture.test.ts builds on a local one'],
   [productionExample, 'examples/production ~', 'writes to the home folder; the test makes its own copy'],
   [team, 'test-results', followedOnMainPath],
-  [testsAndCi, 'strict: true', followedOnMainPath],
   [testsAndCi, '$ npm test', followedOnMainPath],
   [team, 'npm pack', rebuildsDist],
   [otherLanguages, 'npm pack', rebuildsDist],

@@ -93,17 +93,16 @@ export async function readDeclaredVariables(context: CommandContext): Promise<Cl
 }
 
 /**
- * Reads `strict` from the command's file. A strict cluster stays so until the next `up`, since its Marathon does.
+ * Reads `strict` from the command's file, if it has the key.
  * @throws DevclusterError usage if the file has the key without a valid value
  */
-export async function readStrictSetting(context: CommandContext, record: ClusterRecord | undefined): Promise<boolean> {
-  if (record?.config.strict) return true;
+export async function readStrictSetting(context: CommandContext): Promise<boolean | undefined> {
   const sources = configSources(context);
   const file = await findExistingFile(sources);
-  if (!file || !hasKey(file, 'strict')) return false;
+  if (!file || !hasKey(file, 'strict')) return undefined;
   const strict = valueAt(readYaml(file.text).value, ['strict']);
   if (typeof strict === 'boolean') return strict;
-  return (await loadConfig({ cwd: sources.cwd, env: {}, file: file.path })).config.strict === true;
+  return (await loadConfig({ cwd: sources.cwd, env: {}, file: file.path })).config.strict;
 }
 
 async function loadSettings({ cwd }: ConfigSources, { path }: ConfigText): Promise<LocalSettings> {

@@ -12,6 +12,7 @@ import {
   openTarget,
   withTimeout,
 } from '../../features/targets/destination.ts';
+import { isClusterStrict, isTargetStrict } from '../../features/targets/strictness.ts';
 import { readConfiguration, withScope } from '../cluster/configuration.ts';
 import { openCluster } from '../cluster/open-cluster.ts';
 import type { CommandContext, TargetAccess } from '../table/spec.ts';
@@ -27,12 +28,15 @@ export async function openDestination(
 ): Promise<Destination> {
   const { timeout, watch, strict } = context.options;
   const target = await context.findTarget();
-  const destination = await (target ? openTarget(context, target) : openClusterDestination(context, { changedApp }));
-  const isStrict = async () =>
-    strict === true ||
-    (await import('./configured-settings.ts')).readStrictSetting(context, destination.cluster?.record);
+  const opened = await (target ? openTarget(context, target) : openClusterDestination(context, { changedApp }));
   // With --watch, requests continue between deployments, so they can't share one timeout.
-  return withTimeout({ ...destination, isStrict }, watch ? undefined : timeout);
+  const destination = withTimeout(opened, watch ? undefined : timeout);
+  const isStrict = async () => {
+    const chosen = strict || (await (await import('./configured-settings.ts')).readStrictSetting(context));
+    const { cluster, marathon } = destination;
+    return cluster ? isClusterStrict(cluster.record, chosen) : isTargetStrict(marathon, chosen);
+  };
+  return { ...destination, isStrict };
 }
 
 export async function openClusterDestination(

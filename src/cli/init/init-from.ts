@@ -17,6 +17,7 @@ import {
   summarizeProposals,
 } from '../../features/init/init-proposals.ts';
 import { findingToJson, formatFindings, omitRefusedAddresses } from '../../features/preflight/findings.ts';
+import type { Finding } from '../../features/preflight/types.ts';
 import type { CommandContext } from '../table/spec.ts';
 import { formatOpenFindings, withOpenItems } from './open-items.ts';
 import { printSearchReport } from './search-report.ts';
@@ -100,10 +101,20 @@ function printFindings({ progress }: InitContext, proposal: InitProposal, fileNa
   const [{ solved }, unsolved] = [proposal, omitRefusedAddresses(proposal.unsolved)];
   const removedFiles = solved.filter(({ kind }) => kind === 'uri').map(({ field }) => field);
   for (const field of new Set(removedFiles)) progress.note(`A patch removes ${field}, which nodes can't fetch.`);
-  for (const paragraph of formatOpenFindings(unsolved)) progress.warn(paragraph);
+  for (const paragraph of formatOpenFindings(omitViolations(unsolved))) progress.warn(paragraph);
+  warnOfViolations(progress, proposal, fileName);
   if (unsolved.some(({ isExample }) => isExample))
     progress.note(`${fileName} has commented examples for the items below. Uncomment and complete them.`);
   if (!proposal.allowed) progress.note(unisolatedNote);
+}
+
+/** These findings are among the proposal's `violations`, which share one item. */
+const omitViolations = (findings: readonly Finding[]) => findings.filter(({ failsUpstream }) => !failsUpstream);
+
+function warnOfViolations(progress: InitContext['progress'], { violations }: InitProposal, fileName: string): void {
+  if (violations.length === 0) return;
+  const heading = `Marathon 1.11 would refuse, ignore or never finish these, so ${fileName} needs \`strict: false\` until you correct them:`;
+  progress.warn([heading, ...violations].join('\n').replaceAll('\n', '\n  '));
 }
 
 /** Prints what an existing configuration lacks for these definitions. */
@@ -113,7 +124,9 @@ export async function printAdditions(context: InitContext, file: string, paths: 
   const { proposal, lines } = await proposeAdditions(context, sources, file, options.acceptProposals === true);
   printSearchReport(context, proposal.report);
   for (const service of proposal.services) progress.note(formatSummary({ ...service, lines: [] }));
-  for (const paragraph of formatFindings(omitRefusedAddresses(proposal.unsolved))) progress.warn(paragraph);
+  const unsolved = omitViolations(omitRefusedAddresses(proposal.unsolved));
+  for (const paragraph of formatFindings(unsolved)) progress.warn(paragraph);
+  warnOfViolations(progress, proposal, basename(file));
   const additions = `Add this to ${basename(file)}, under the keys that it has already:\n\n${lines.join('\n').trim()}\n`;
   progress.note(lines.length > 0 ? additions : `${basename(file)} has all that these definitions need.`);
 }

@@ -39,7 +39,7 @@ export type WaitingOptions = OptionsOf<(typeof deploymentOptions)[number]>;
 const definitionOptions = [
   { flags: '--image <repository>', summary: 'name for {{image}}, without tag; default: devcluster/<folder>' },
   { flags: '--plain-secrets', summary: 'write secrets into the definition, readable by others' },
-  { flags: '--strict', summary: 'reject what Marathon 1.11 would refuse, ignore or never finish' },
+  { flags: '--strict', summary: 'use strict mode despite `strict: false` or an older target' },
 ] as const;
 
 /** The commands of the app life cycle. */

@@ -48,8 +48,8 @@ function needsUp(path: string, desired: ClusterConfig, record: ClusterRecord): b
       if (record.isOpenedByVariable) return false;
       return describeIsolationDifference(desired.network.allowed, readAllowedHosts(record.config)) !== undefined;
     case 'strict':
-      // `deploy` turns strict mode on by itself, but can't turn it off.
-      return record.config.strict === true;
+      // A record without the setting differs from the default, although the file hasn't changed.
+      return record.config.strict !== undefined;
     case 'seed':
       // The record doesn't say whether its seed came from --seed.
       return record.config.seed === undefined;
@@ -60,7 +60,7 @@ function needsUp(path: string, desired: ClusterConfig, record: ClusterRecord): b
 
 /** Gives configurations that mean the same one form: keys and sets are sorted, and absent settings are spelled out. */
 function normalize(config: ClusterConfig): ClusterConfig {
-  const { platform = 'mesos', loadBalancer = false, strict = false } = config;
+  const { platform = 'mesos', loadBalancer = false } = config;
   const { aliases = {}, blocked, fixedPorts, dockerNetworks, pages } = config.network;
   const network = {
     ...config.network,
@@ -72,7 +72,7 @@ function normalize(config: ClusterConfig): ClusterConfig {
   };
   const sortKeys = (_key: string, value: unknown) =>
     isObject(value) ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))) : value;
-  return JSON.parse(JSON.stringify({ ...config, platform, loadBalancer, strict, network }, sortKeys));
+  return JSON.parse(JSON.stringify({ ...config, platform, loadBalancer, network }, sortKeys));
 }
 
 const toSortedSet = <T>(items: readonly T[] = []): T[] => [...new Set(items)].sort();

@@ -96,7 +96,7 @@ function parseJson(text: string): Parsed {
 
 function describeTrailingComma(source: DefinitionText, comma: SyntaxFault, variables: TemplateVariables) {
   return {
-    warning: `${source.path}:${comma.line}: ${comma.what}. It is ignored on your own cluster, but Marathon's API and --target would refuse the file.`,
+    warning: `${source.path}:${comma.line}: ${comma.what}. With \`strict: false\`, your own cluster ignores it, but Marathon's API and --target would refuse the file.`,
     error: createSyntaxError(source, comma, variables),
   };
 }

@@ -6,7 +6,7 @@ export type InitSettings = Pick<ClusterConfig, 'name' | 'runtime' | 'engine' | '
 
 export const parallelComment = '# parallel: true # deploys the apps at once, as far as their `dependencies` allow';
 
-export const strictComment = '# strict: true # rejects what Marathon 1.11 would refuse, ignore or never finish';
+export const lenientSetting = 'strict: false # only warns of what Marathon 1.11 would refuse, ignore or never finish';
 
 export const isolateComment =
   '# In Docker, apps reach only the outside hosts that `network.allowed` lists. Local processes can reach production.';
@@ -46,7 +46,7 @@ ${line('samples')}
 # apps:
 #   - marathon.json
 ${parallelComment}
-${strictComment}
+# ${lenientSetting}
 
 ${isolateComment}
 

@@ -16,7 +16,7 @@ import type { DefinitionText } from '../definitions/parse.ts';
 import { shellVariableOf } from '../definitions/variables.ts';
 import { listReplacedVariables } from '../loading/read.ts';
 import { formatInline } from '../preflight/findings.ts';
-import { type InitSettings, isolateComment, parallelComment, strictComment, worktreesComment } from './init-file.ts';
+import { type InitSettings, isolateComment, lenientSetting, parallelComment, worktreesComment } from './init-file.ts';
 import { applyProposals } from './init-proposals.ts';
 import { proposeCompileSteps } from './internal/compile-steps.ts';
 import { listCompileWarnings } from './internal/compile-warnings.ts';
@@ -84,6 +84,7 @@ export async function proposeAdditions(
   const changesIsolation = sources.isolate !== undefined && proposal.allowed !== config.network.allowed;
   const lines = [
     ...formatApps(proposal.apps.filter((path) => !isListed(path))),
+    ...(config.strict && proposal.violations.length > 0 ? [lenientSetting] : []),
     ...formatBuild(proposal.build.filter(({ app }) => !builtApps.includes(String(app)))),
     ...formatVariables(proposal.variables),
     ...formatProposal(proposal, changesIsolation ? proposal.allowed : undefined),
@@ -170,7 +171,7 @@ function formatFile(
     worktreesComment,
     ...formatApps(proposal.apps),
     ...(proposal.appCount > 1 ? [parallelComment] : []),
-    strictComment,
+    proposal.violations.length > 0 ? lenientSetting : `# ${lenientSetting}`,
     ...(proposal.allowed ? [] : [isolateComment]),
     'samples: false',
     ...(needsDocker ? ['runtime: docker # for build'] : []),

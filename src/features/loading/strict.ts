@@ -7,12 +7,17 @@ import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
 import { sanitizeForTerminal } from '#support/text/terminal-text';
 import { describeNextAttempt } from '#support/wording';
+import type { ClusterConfig } from '../../config/types.ts';
 import type { Definitions } from '../definitions/definition.ts';
 import { toAppDefinition } from '../definitions/responses.ts';
 import { replacesTasks } from '../planner/plan.ts';
 import { checkStallingDefinition, findStallingChanges } from '../preflight/stalling-upgrades.ts';
 import type { Finding } from '../preflight/types.ts';
-import { describeUpdateIssues, describeUpstreamIssues } from '../preflight/upstream-issues.ts';
+import {
+  describeIssuesOnNewCluster,
+  describeUpdateIssues,
+  describeUpstreamIssues,
+} from '../preflight/upstream-issues.ts';
 import { parseDefinitions } from '../preflight/workloads.ts';
 import type { Destination } from '../targets/destination.ts';
 import { differencesOf } from '../versions/differences.ts';
@@ -56,27 +61,31 @@ export async function assertNoStrictViolationsInUpdate(
   rejectViolations(destination, toFiles(fields), { findings, warnings: describeUpdateIssues(stored, update) });
 }
 
+/** Lists what `assertNoStrictViolations` would reject on a new cluster with this configuration. */
+export function listViolationsOnNewCluster(definitions: readonly Definitions[], config: ClusterConfig): string[] {
+  const findings = parseDefinitions(definitions).workloads.flatMap(checkStallingDefinition);
+  return listViolations(definitions, { findings, warnings: describeIssuesOnNewCluster(definitions, config) });
+}
+
+function listViolations(definitions: readonly Definitions[], { findings, warnings }: Problems): string[] {
+  const problems = { findings, warnings: [...definitions.flatMap(describeUnknownFields), ...warnings] };
+  return formatProblems(selectProblems(problems, ({ failsUpstream }) => failsUpstream === true));
+}
+
 async function findStalls({ marathon }: Destination, definitions: readonly Definitions[]): Promise<Finding[]> {
   const { workloads } = parseDefinitions(definitions);
   return [...workloads.flatMap(checkStallingDefinition), ...(await findStallingChanges(marathon, workloads))];
 }
 
-function rejectViolations(
-  { cluster }: Destination,
-  definitions: readonly Definitions[],
-  { findings, warnings }: Problems,
-): void {
-  const problems = { findings, warnings: [...definitions.flatMap(describeUnknownFields), ...warnings] };
-  const violations = formatProblems(selectProblems(problems, ({ failsUpstream }) => failsUpstream === true));
+function rejectViolations({ cluster }: Destination, definitions: readonly Definitions[], problems: Problems): void {
+  const violations = listViolations(definitions, problems);
   if (violations.length === 0) return;
   const heading = 'Strict mode rejects what Marathon 1.11 would refuse, ignore or never finish:';
   const message = sanitizeForTerminal([heading, ...violations].join('\n'), false).replaceAll('\n', '\n  ');
   const needsUp = cluster?.record.config.strict && !cluster.record.owner;
-  const exit = needsUp
-    ? adaptCommands(' The cluster stays strict until you run `devcluster up` without `strict: true`.')
-    : '';
+  const exit = `If production runs an older Marathon, set \`strict: false\`${needsUp ? adaptCommands(' and run `devcluster up`') : ''}.`;
   throw new DevclusterError('usage', 'STRICT_VIOLATION', message, {
-    hint: `Correct each of these, then ${describeNextAttempt('try again')}.${exit}`,
+    hint: `Correct each of these, then ${describeNextAttempt('try again')}. ${exit}`,
     details: { violations },
   });
 }

@@ -38,12 +38,13 @@ const maxRounds = 8;
 /**
  * Checks the definitions, applies the fixes, and repeats that until nothing is left to fix.
  * @param missing what the machine lacks before the configuration provides anything
+ * @returns `fixed` has the definitions and the configuration with all fixes applied
  */
 export function proposeConfig(
   originalDefinitions: readonly Definitions[],
   initialCluster: LocalCluster,
   missing: Prerequisites,
-): Proposal {
+): Proposal & { fixed: { definitions: readonly Definitions[]; config: ClusterConfig } } {
   let [definitions, { config }] = [originalDefinitions, initialCluster];
   const solved = new Map<string, Finding>();
   const check = () => {
@@ -98,6 +99,7 @@ export function proposeConfig(
       ...workloads.flatMap(checkHostAccess),
     ],
     optional: suggestMovingMarathon(active, config),
+    fixed: { definitions, config },
   };
 }
 
@@ -171,8 +173,12 @@ function applyPatches(definitions: readonly Definitions[], findings: readonly Fi
   const byFile = new Map<string, Patch[]>(definitions.map(({ source }) => [source, []]));
   for (const { file, app, fix } of findings) if (fix?.type === 'patch') byFile.get(file)?.push({ app, ...fix.edits });
   return definitions.map((each) => {
-    const apply = <T>(list: T) => patchDocument(list as Json, byFile.get(each.source) ?? []) as T;
-    return { ...each, apps: apply(each.apps), groups: apply(each.groups) };
+    const patches = byFile.get(each.source) ?? [];
+    const apply = <T>(list: T) => patchDocument(list as Json, patches) as T;
+    const patchedFields = { ...each.patchedFields };
+    for (const { app, set = {}, remove = [] } of patches)
+      patchedFields[String(app)] = [...(patchedFields[String(app)] ?? []), ...Object.keys(set), ...remove];
+    return { ...each, apps: apply(each.apps), groups: apply(each.groups), patchedFields };
   });
 }
 

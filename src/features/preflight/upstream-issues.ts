@@ -13,6 +13,8 @@ import {
 import { fallBackTo } from '#support/ignored-errors';
 import { uniqueBy } from '#support/values/group-by';
 import type { MarathonClient } from '../../clients/marathon.ts';
+import { planMarathonRoles } from '../../components/dcos-roles.ts';
+import type { ClusterConfig } from '../../config/types.ts';
 import { allApps, type Definitions, isPod } from '../definitions/definition.ts';
 import type { Destination } from '../targets/destination.ts';
 import type { AppWarning } from './types.ts';
@@ -30,18 +32,36 @@ export async function describeUpstreamIssues(
   { cluster, marathon }: Pick<Destination, 'cluster' | 'marathon'>,
   definitions: readonly Definitions[],
 ): Promise<AppWarning[]> {
-  const requests = definitions.flatMap(listRequests);
-  const findIssues = (context: UpstreamContext) =>
-    requests.flatMap((request) => findUpstreamIssues(request, context)).filter(needsWarning);
-  const issues = findIssues({});
+  const issues = findIssues(definitions, {});
   if (issues.every(({ isCertain }) => isCertain)) return toWarnings(issues);
   const state = await fetchState(marathon).catch(fallBackTo(undefined));
   if (!state) return toWarnings(issues);
+  const isRefusing = !cluster || cluster.record.config.strict === true;
+  return describeIssuesInState(definitions, state, { isTarget: !cluster, isRefusing });
+}
+
+/** Like `describeUpstreamIssues`, for a strict cluster that doesn't exist yet. */
+export function describeIssuesOnNewCluster(definitions: readonly Definitions[], config: ClusterConfig): AppWarning[] {
+  const flags = readRoleFlags({ ...planMarathonRoles(config), ...config.components.marathon.flags });
+  const state = { ...flags, findApp: () => undefined, findGroup: () => undefined };
+  return describeIssuesInState(definitions, state, { isTarget: false, isRefusing: true });
+}
+
+function findIssues(definitions: readonly Definitions[], context: UpstreamContext): UpstreamIssue[] {
+  const requests = definitions.flatMap(listRequests);
+  return requests.flatMap((request) => findUpstreamIssues(request, context)).filter(needsWarning);
+}
+
+function describeIssuesInState(
+  definitions: readonly Definitions[],
+  state: Required<UpstreamContext>,
+  { isTarget, isRefusing }: { isTarget: boolean; isRefusing: boolean },
+): AppWarning[] {
   // A rule that depends on flags is a fact if the destination itself is about to apply it.
-  const refusals = !cluster || cluster.record.config.strict ? listRefusals(requests, state) : [];
+  const refusals = isRefusing ? listRefusals(definitions.flatMap(listRequests), state) : [];
   const markIfRefused = (issue: UpstreamIssue) =>
     refusals.some(({ id, rule }) => id === issue.id && rule === issue.rule) ? { ...issue, isCertain: true } : issue;
-  return toWarnings(findIssues(predictContext(state, definitions, { isTarget: !cluster })).map(markIfRefused));
+  return toWarnings(findIssues(definitions, predictContext(state, definitions, { isTarget })).map(markIfRefused));
 }
 
 /** Leaves out the requests that the client repeats in parts. */
@@ -82,11 +102,17 @@ async function fetchState(marathon: MarathonClient): Promise<Required<UpstreamCo
   ]);
   const groups = listGroups(root);
   return {
-    mesosRole: String(flags.mesos_role ?? '*'),
-    newGroupEnforceRole: String(flags.new_group_enforce_role).toLowerCase() === 'top' ? 'top' : 'off',
+    ...readRoleFlags(flags),
     findApp: (id) => apps.find((app) => app.id === id),
     findGroup: (id) => groups.find((group) => group.id === id),
   };
+}
+
+function readRoleFlags(flags: Readonly<Record<string, unknown>>) {
+  return {
+    mesosRole: String(flags.mesos_role ?? '*'),
+    newGroupEnforceRole: String(flags.new_group_enforce_role).toLowerCase() === 'top' ? 'top' : 'off',
+  } as const;
 }
 
 /** Predicts what the definitions meet in production, where their own groups have been deployed. */

@@ -22,6 +22,7 @@ import type { SecretSources } from '../secrets/configured.ts';
 import { type FailedVersions, openFailedVersions } from './failed-versions.ts';
 import { withMaskedMessages } from './internal/masked-messages.ts';
 import { type OwnDeployments, trackOwnDeployments } from './own-deployments.ts';
+import { isClusterStrict } from './strictness.ts';
 import type { AppTarget, NamedTarget } from './targets.ts';
 
 /** The Marathon that an operation acts on: that of the user's own cluster, or a target, which is any other Marathon. */
@@ -49,7 +50,7 @@ export interface Destination {
   listProjectApps?: () => Promise<readonly ProjectApp[]>;
   /** Reads the configuration's patches, builds and variables as they are now. A target never has any. */
   readLocalSettings?: () => Promise<LocalSettings>;
-  /** Reads whether strict mode is on. By default, it is off. */
+  /** Reads whether strict mode is on; see strictness.ts. */
   isStrict?: () => Promise<boolean>;
   /** Limits the requests that prepare a deployment, see `withTimeout`. */
   timeout?: SharedTimeout;
@@ -79,7 +80,7 @@ export function createClusterDestination(
     secretSources,
     listSecretValues: () => storedValues(createSecretStore(statePaths(env).cluster(name).secretsDir)),
     listProjectApps: async () => (await import('../app-index/list.ts')).listProjectApps(env, name),
-    isStrict: async () => record.config.strict === true,
+    isStrict: async () => isClusterStrict(record),
   };
 }
 

@@ -102,6 +102,8 @@ export function drawProject(folder: string, seed: number, sources: readonly Sour
       nodes: 1,
       samples: false,
       apps: project.files,
+      // Marathon refuses any other role in a group that doesn't enforce it.
+      components: { marathon: { flags: { mesos_role: 'prod' } } },
       ...(job && { prepare: [{ app: '/web', run: job }] }),
     },
   };

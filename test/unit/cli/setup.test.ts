@@ -24,7 +24,7 @@ describe('the file that init writes', () => {
 
   it('offers `parallel` as a comment', () => {
     expect(formatInitFile(answers)).toMatch(/^# parallel: true # /m);
-    expect(formatInitFile(answers)).toMatch(/^# strict: true # /m);
+    expect(formatInitFile(answers)).toMatch(/^# strict: false # /m);
   });
 
   it('names the cluster after the folder, whatever that is called', () => {

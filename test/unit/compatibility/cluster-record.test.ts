@@ -19,7 +19,9 @@ describe('the record of a released version', () => {
     const { config } = upgradeClusterRecord(stored(release));
     expect(config).toMatchObject(stored(release).config);
     // What is undefined by default isn't stored.
-    const settings = JSON.parse(JSON.stringify(applyDefaults({}, 'demo')));
+    const { strict: _, ...settings } = JSON.parse(JSON.stringify(applyDefaults({}, 'demo')));
+    // The record says what the running Marathon does, so the default of `strict` waits for the next `up`.
+    expect(config.strict).toBe(stored(release).config.strict);
     for (const part of [
       (all: object) => all,
       (all: typeof config) => all.network,

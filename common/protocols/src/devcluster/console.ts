@@ -18,7 +18,7 @@ export interface ConsoleCluster {
   version: string;
   /** The address of the Marathon that the console shows, if that Marathon doesn't belong to a devcluster. */
   target?: string;
-  /** Set if the cluster was started with `strict: true`. */
+  /** Set if the cluster was started in strict mode. */
   isStrict?: true;
   nodes: ConsoleNode[];
   /** The addresses of all consoles of the cluster, this one's first, so that the page can move to another. */

@@ -68,7 +68,7 @@ export async function loadAndBuild({
     image: { ...options.image, target },
     cluster: clusterValuesOf(destination),
     local: await destination.readLocalSettings?.(),
-    isStrict: await destination.isStrict?.(),
+    isStrict: destination.cluster && (await destination.isStrict?.()),
     containers: destination.cluster?.plan.runtime !== 'process',
     isCheckedLater: true,
     withLabels: true,

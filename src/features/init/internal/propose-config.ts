@@ -17,6 +17,7 @@ import { renderDefinitions } from '../../definitions/render.ts';
 import { describeFolderNeed, describeImageNeed } from '../../definitions/runtime-needs.ts';
 import { shellVariableOf, type TemplateVariables } from '../../definitions/variables.ts';
 import { configuredValues, placeholderEndpoints } from '../../loading/cluster-values.ts';
+import { listViolationsOnNewCluster } from '../../loading/strict.ts';
 import { createFinding, patch } from '../../preflight/findings.ts';
 import { listPrerequisites } from '../../preflight/prerequisites.ts';
 import { type Proposal, proposeConfig } from '../../preflight/propose.ts';
@@ -38,6 +39,8 @@ export interface ConfigProposal extends Proposal {
   /** The paths of the files that define the apps. */
   files: string[];
   services: ServiceProposal[];
+  /** What strict mode would reject. The configuration then needs `strict: false`. */
+  violations: string[];
   /** The `network.allowed` that the cluster will get, without the proposed entries. Local processes have none. */
   allowed: ClusterConfig['network']['allowed'];
 }
@@ -148,7 +151,6 @@ async function proposeForDefinitions(
     throw new DevclusterError('usage', 'NO_DEFINITIONS', `There is no app in ${paths.join(', ')}`, {
       hint: 'Name the files or folders with your Marathon definitions.',
     });
-  for (const { trailingComma } of files) if (trailingComma) context.progress.warn(trailingComma.warning);
   for (const { message, hint } of findSplitGroups(definitions))
     context.progress.warn(`${message}, ${adaptCommands('so `devcluster up` refuses them.')}\n  ${hint}`);
   const needed = listPrerequisites(parseDefinitions(definitions).workloads);
@@ -163,7 +165,7 @@ async function proposeForDefinitions(
   const masked = await Promise.all(files.map((file) => renderOffline(withoutWarnings, hideShellValues(file), config)));
   const maskedWorkloads = parseDefinitions(masked).workloads;
   const downloads = checkFetchHosts(maskedWorkloads, config);
-  const proposal = proposeConfig(definitions, { config: addAllowedHosts(config, downloads) }, missing);
+  const { fixed, ...proposal } = proposeConfig(definitions, { config: addAllowedHosts(config, downloads) }, missing);
   const services = proposeServices(maskedWorkloads, {
     config,
     unsolved: proposal.unsolved,
@@ -177,6 +179,10 @@ async function proposeForDefinitions(
     solved,
     unsolved,
     services,
+    violations: [
+      ...files.flatMap(({ trailingComma }) => trailingComma?.warning ?? []),
+      ...listViolationsOnNewCluster(fixed.definitions, fixed.config),
+    ],
     allowed: config.network.allowed,
     appCount: apps.length,
     files: paths,

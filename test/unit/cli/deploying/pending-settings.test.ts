@@ -33,7 +33,8 @@ describe('listPendingSettings', () => {
     ['nodes', { nodes: 1 }, { nodes: 2 }],
     ['components', {}, { components: { 'mesos-dns': false } }],
     ['runtime', {}, { runtime: 'process' }],
-    ['strict', { strict: true }, {}],
+    ['strict', {}, { strict: false }],
+    ['strict', { strict: false }, {}],
     ['seed', {}, { seed: 'a' }],
   ])('names a change of %s', ([setting, applied, file]) => {
     expect(compare(applied, file)).toEqual([setting]);
@@ -53,17 +54,19 @@ describe('listPendingSettings', () => {
     ['an option that overrides the file', { nodes: 1 }, { nodes: 3 }, { overrides: { nodes: 1 } }],
     ['an option that the file has replaced', { nodes: 2 }, { nodes: 2 }, { overrides: { nodes: 1 } }],
     ['options that are not kept', { samples: false, seed: 'a', timeouts: { up: 500 } }, { seed: 'b' }],
-    [
-      'what `deploy` applies',
-      {},
-      { apps: ['/a'], patches: [{ app: '/a' }], strict: true, secrets: { a: { env: 'A' } } },
-    ],
+    ['what `deploy` applies', {}, { apps: ['/a'], patches: [{ app: '/a' }], secrets: { a: { env: 'A' } } }],
     ['the runtime that the cluster has', {}, { runtime: 'docker' }],
     ['defaults that are spelled out', {}, { loadBalancer: false, platform: 'mesos', network: { blocked: [] } }],
     ['another order', { network: { aliases: { a: '/a', b: '/b' } } }, { network: { aliases: { b: '/b', a: '/a' } } }],
     ["a proxy's password", proxy, proxy],
     ['an isolated cluster whose file lacks the key', { network: { allowed: [] } }, {}],
     ["the ports that a worktree's cluster lacks", {}, { network: { subnet: '10.77.0.0/24' } }, { worktreeOf: 'main' }],
+    [
+      'a record without `strict`',
+      {},
+      {},
+      { config: { ...withDefaultIsolation(applyDefaults({}, 'test')), strict: undefined } },
+    ],
     ['a cluster that was temporary', { nodes: 1 }, {}, { wasTemporary: true }],
   ])('ignores %s', ([, applied, file, fields]) => {
     expect(compare(applied, file, fields)).toEqual([]);

@@ -34,5 +34,6 @@ it.each(['[,]', '{"id": "/a",,}', '{"id": "/a"},'])('refuses %s everywhere', asy
 it('init takes a file with a trailing comma, and lists that as open', async () => {
   const { config, stderr } = await init({ 'marathon.json': '{"id": "/a", "cmd": "serve",}' });
   expect(config.apps).toEqual(['marathon.json']);
-  expect(stderr).toMatch(/^\d\. marathon\.json:1: there is a comma/m);
+  expect(stderr).toMatch(/^ {2}marathon\.json:1: there is a comma/m);
+  expect(config.strict).toBe(false);
 });

@@ -1,5 +1,5 @@
-// This folder is the table of what Marathon 1.11 refuses or ignores, although the embedded Marathon accepts it. The
-// embedded one is lenient by default, because programs rely on it. Warnings and strict mode both follow this table.
+// This folder is the table of what Marathon 1.11 refuses or ignores, although the embedded Marathon accepts it with
+// `strict: false`. Warnings and strict mode both follow this table.
 import { isObject } from '#support/values/is-object';
 import { defaultModelConfig } from '../definition/config.ts';
 import { modernizeApp, modernizeUpdate } from '../definition/modernize.ts';

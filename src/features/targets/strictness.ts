@@ -1,0 +1,22 @@
+// Decides whether strict mode applies to a destination, for the commands and the library alike.
+
+import { fallBackTo } from '#support/ignored-errors';
+import type { MarathonClient } from '../../clients/marathon.ts';
+import type { ClusterRecord } from '../../cluster/state/record.ts';
+import { settings } from '../../config/settings.ts';
+
+/**
+ * A strict cluster stays so until the next `up`, since its Marathon does. The record of an earlier release may lack the
+ * setting. The default then applies to the commands, although that cluster's Marathon is still lenient.
+ * @param chosen is the value of `--strict` or of the command's file, if there is one
+ */
+export function isClusterStrict({ config }: Pick<ClusterRecord, 'config'>, chosen?: boolean): boolean {
+  return config.strict === true || (chosen ?? config.strict ?? settings.strict.default);
+}
+
+/** The rules are facts only about Marathon 1.11, so another or an unknown version is strict only by the user's choice. */
+export async function isTargetStrict(marathon: Pick<MarathonClient, 'info'>, chosen?: boolean): Promise<boolean> {
+  if (chosen !== undefined) return chosen;
+  const info = await marathon.info().catch(fallBackTo(undefined));
+  return /^v?1\.11\./.test(info?.version ?? '');
+}
