@@ -47,7 +47,7 @@ function database({ prepare, container }: Setting, node: string) {
     echo 'host all all samehost trust' >> data/db/pg_hba.conf
     exec $as ${postgres}/postgres -D data/db -h $HOST -p $PORT0 -k '' -F`;
   const volume = { containerPath: 'data', mode: 'RW', persistent: { size: 100 } };
-  const healthChecks = [{ protocol: 'TCP' }];
+  const healthChecks = [{ protocol: 'MESOS_TCP', delaySeconds: 0, intervalSeconds: 1 }];
   return {
     ...small,
     id: 'db',
@@ -64,7 +64,7 @@ export function testLostData(setting: Setting): void {
   const run = (...args: string[]) => setting.workspace().run(...args);
   const write = (name: string, value: object) =>
     writeFile(join(setting.workspace().folder, name), JSON.stringify(value));
-  const group = (...apps: object[]) => write('gr.json', { id: '/gr', apps });
+  const group = (...apps: object[]) => write('gr.json', { id: '/gr', enforceRole: true, apps });
   const db = (node = 'node-1') => database(setting, node);
   const sql = (query: string) => {
     const psql = `${postgres}/psql -h $HOST -p $PORT0 -U test -At postgres -c`;
