@@ -362,7 +362,11 @@ describe.skipIf(none)('in a cluster in Docker', () => {
     removeAfterTest(workspace, '/lost');
     const file = join(workspace.folder, 'lost.json');
     const broken = { ...podContainer('broken', 'true'), image: { kind: 'DOCKER', id: 'localhost:1/no/such' } };
-    const pod = { id: '/lost/pair', volumes: [{ name: 'box' }], containers: [podContainer('fine', 'sleep 1000'), broken] };
+    const pod = {
+      id: '/lost/pair',
+      volumes: [{ name: 'box' }],
+      containers: [podContainer('fine', 'sleep 1000'), broken],
+    };
     await writeFile(file, JSON.stringify(pod));
     const { code, stderr } = await workspace.spawn('deploy', file);
     expect([code, stderr]).toEqual([7, expect.stringMatching(/\/lost\/pair: broken .*localhost:1\/no\/such/)]);

@@ -32,7 +32,7 @@ beforeAll(async () => {
 });
 beforeEach(async () => {
   project = await createProject();
-  await recordClusterAt(project, server.url);
+  await recordClusterAt(project, server.url, ({ config }) => Object.assign(config, { strict: false }));
 });
 
 const healthChecks = [{ protocol: 'COMMAND', command: { value: 'true' } }];
