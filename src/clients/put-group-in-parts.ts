@@ -68,9 +68,10 @@ async function assertAppsAreValid(change: GroupChange): Promise<void> {
   throw amendError(error, { hint: `${id}: ${advice}` });
 }
 
-/** A strict Marathon counts as upstream. Otherwise the embedded one only refuses a whole group whose `enforceRole` really changes. */
+/** The rules only hold for Marathon 1.11. A strict Marathon counts as upstream. Otherwise the embedded one only refuses a whole group whose `enforceRole` really changes. */
 async function isUpstream({ client, changesEnforceRole }: GroupChange): Promise<boolean> {
-  return !changesEnforceRole || (await client.info()).buildref !== 'embedded';
+  const { buildref, version } = await client.info();
+  return /^v?1\.11\./.test(version) && (!changesEnforceRole || buildref !== 'embedded');
 }
 
 function explainPartialChange(error: unknown, { current }: GroupChange, removed: readonly string[]): unknown {

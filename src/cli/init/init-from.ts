@@ -101,6 +101,11 @@ function printFindings({ progress }: InitContext, proposal: InitProposal, fileNa
   const [{ solved }, unsolved] = [proposal, omitRefusedAddresses(proposal.unsolved)];
   const removedFiles = solved.filter(({ kind }) => kind === 'uri').map(({ field }) => field);
   for (const field of new Set(removedFiles)) progress.note(`A patch removes ${field}, which nodes can't fetch.`);
+  const refusedHosts = new Set(proposal.unsolved.flatMap(({ access, host }) => (access === 'refused' && host) || []));
+  if (refusedHosts.size > 0)
+    progress.note(
+      `Apps won't reach these outside hosts until you replace them or list them in \`network.allowed\`: ${[...refusedHosts].join(', ')}`,
+    );
   for (const paragraph of formatOpenFindings(omitViolations(unsolved))) progress.warn(paragraph);
   warnOfViolations(progress, proposal, fileName);
   if (unsolved.some(({ isExample }) => isExample))

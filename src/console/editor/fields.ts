@@ -130,7 +130,7 @@ const appMembers: Readonly<Record<EditableField, Field>> = {
   labels,
   healthChecks: {
     means: 'Periodic checks; tasks that fail them are replaced',
-    template: '[{"protocol": "HTTP", "path": "/"}]',
+    template: '[{"protocol": "MESOS_HTTP", "path": "/"}]',
     members: healthCheck,
   },
   container: { means: 'An image, volumes and ports', template: '{}', members: container as Fields },

@@ -6,6 +6,7 @@ import { join, posix } from 'node:path';
 import { fallBackTo } from '#support/ignored-errors';
 import { groupBy } from '#support/values/group-by';
 import { listContextFiles, listIgnored, readText } from './build-inputs.ts';
+import { baseWorkdir } from './dockerfile-syntax.ts';
 import { findOutermost } from './ignored-inputs.ts';
 import { readDockerignore, readStages } from './image-inputs.ts';
 import type { BuiltImage } from './images.ts';
@@ -45,8 +46,9 @@ export async function listUnnamedIgnoredPaths(image: BuiltImage, signal: AbortSi
   };
 }
 
+const isSensitive = (path: string): boolean => /\.env|secret|credential|\.(pem|key|npmrc)$/i.test(path);
+
 function sortSensitiveFirst(paths: readonly string[]): string[] {
-  const isSensitive = (path: string) => /\.env|secret|credential|\.(pem|key|npmrc)$/i.test(path);
   return [...paths.filter(isSensitive), ...paths.filter((path) => !isSensitive(path))];
 }
 
@@ -67,13 +69,16 @@ async function traceIgnoredFiles(image: BuiltImage): Promise<CopiedFile[]> {
   return traceUnnamedFiles(stages, files, namingSources, image.target);
 }
 
-/** Lists the folders in which git ignores everything but a file such as `.gitkeep`. They count as ignored themselves. */
+/**
+ * Lists the folders in which git ignores everything but a file such as `.gitkeep`. They count as ignored themselves, unless
+ * they seem to hold passwords.
+ */
 async function listPlaceholderFolders(context: string, roots: ReadonlySet<string>): Promise<string[]> {
   const folders: string[] = [];
   for (const folder of new Set([...roots].map((root) => posix.dirname(root)))) {
     const names = folder === '.' ? [] : await readdir(join(context, folder));
     const isOutput = (name: string) => roots.has(`${folder}/${name}`) || /^\.(gitkeep|keep|gitignore)$/.test(name);
-    if (names.length > 0 && names.every(isOutput)) folders.push(folder);
+    if (names.length > 0 && names.every(isOutput) && !names.some(isSensitive)) folders.push(folder);
   }
   return folders;
 }
@@ -100,13 +105,14 @@ async function selectFilesInImage(
   const created = await runDocker(['create', '--network', 'none', id || name, 'true']);
   if (created.code !== 0) return undefined;
   const container = created.stdout.trim();
+  const workdir = (await runDocker(['inspect', '--format', '{{.Config.WorkingDir}}', container])).stdout.trim();
   const found: CopiedFile[] = [];
   let copies: string | undefined;
   try {
     copies = await mkdtemp(join(tmpdir(), 'devcluster-image-'));
     for (const [i, file] of files.entries()) {
       const copy = join(copies, String(i));
-      await runDocker(['cp', `${container}:${file.imagePath}`, copy], { signal });
+      await runDocker(['cp', `${container}:${file.imagePath.replace(baseWorkdir, () => workdir)}`, copy], { signal });
       if (await haveSameContent(copy, join(folder, file.path)).catch(fallBackTo(false))) found.push(file);
     }
     return found;

@@ -1,6 +1,6 @@
 // Decides whether strict mode applies to a destination, for the commands and the library alike.
 
-import { fallBackTo } from '#support/ignored-errors';
+import { isRefusal } from '#protocols/operations/refusal';
 import type { MarathonClient } from '../../clients/marathon.ts';
 import type { ClusterRecord } from '../../cluster/state/record.ts';
 import { settings } from '../../config/settings.ts';
@@ -17,6 +17,7 @@ export function isClusterStrict({ config }: Pick<ClusterRecord, 'config'>, chose
 /** The rules are facts only about Marathon 1.11, so another or an unknown version is strict only by the user's choice. */
 export async function isTargetStrict(marathon: Pick<MarathonClient, 'info'>, chosen?: boolean): Promise<boolean> {
   if (chosen !== undefined) return chosen;
-  const info = await marathon.info().catch(fallBackTo(undefined));
+  // A user may lack the right to read the version. An outage must not turn strict mode off.
+  const info = await marathon.info().catch((error: unknown) => (isRefusal(error) ? undefined : Promise.reject(error)));
   return /^v?1\.11\./.test(info?.version ?? '');
 }

@@ -48,10 +48,7 @@ export function traceUnnamedFiles(
   }
   const shipped = filesByStage.get(target?.toLowerCase() ?? String(stages.length - 1)) ?? [];
   const named = new Set(shipped.filter(({ isNamed }) => isNamed).map(({ path }) => path));
-  return placeAlong(
-    shipped.filter(({ path }) => !named.has(path)),
-    '/',
-  );
+  return shipped.filter(({ path }) => !named.has(path));
 }
 
 /** A base image's working folder may be any folder on the way to the source, so its files get a place in each. */

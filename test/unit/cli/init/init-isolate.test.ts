@@ -78,7 +78,7 @@ it.for([
   expect(stdout + stderr).not.toMatch(/hunter2|from-the-shell/);
 });
 
-it('warns only of the outside hosts that it has listed, and blocks none', async () => {
+it('warns only of the outside hosts that it has listed, and names the refused ones', async () => {
   const env = { FILES: 'https://files.example.org', PAY: 'https://pay.example.com', CACHE: 'redis://10.4.0.7:6379' };
   const { config, stdout, stderr } = await isolate(
     fetching(['https://files.example.org/a'], { env }),
@@ -87,7 +87,7 @@ it('warns only of the outside hosts that it has listed, and blocks none', async 
   );
   expect(JSON.parse(stdout).findings).toMatchObject([{ field: 'env.FILES' }]);
   expect(config.network).toEqual({ allowed: ['files.example.org:443'] });
-  expect(stderr).not.toMatch(/pay\.example|10\.4\.0\.7/);
+  expect(stderr).toMatch(/^Apps won't reach .*: pay\.example\.com, 10\.4\.0\.7$/m);
 });
 
 it.for([

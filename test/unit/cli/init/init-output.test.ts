@@ -53,6 +53,7 @@ describe('proposals', () => {
         '        env.PG_PASSWORD: devcluster',
         '  Its image has version 17.9. For another, add the option under `catalog`: { entry: postgres, options: { version: "TAG" } }.',
         "A patch removes uris[file:///etc/login.tgz], which nodes can't fetch.",
+        "Apps won't reach these outside hosts until you replace them or list them in `network.allowed`: db.example.com, api.example.com",
         'warning: 4 items are still open:',
         '1. these values are guesses; check them under `variables`:',
         '  MEM: 128',

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { marathonError } from '../../../../src/clients/marathon.ts';
 import { isClusterStrict, isTargetStrict } from '../../../../src/features/targets/strictness.ts';
 
 it.each([
@@ -22,5 +23,10 @@ it.each([
 });
 
 it("only warns on a target that doesn't report its version", async () => {
-  expect(await isTargetStrict({ info: () => Promise.reject(new Error('403')) })).toBe(false);
+  expect(await isTargetStrict({ info: () => Promise.reject(marathonError('GET', '/v2/info', 403, '')) })).toBe(false);
+});
+
+it("doesn't take an outage for another version", async () => {
+  const info = () => Promise.reject(marathonError('GET', '/v2/info', 503, ''));
+  await expect(isTargetStrict({ info })).rejects.toMatchObject({ code: 'MARATHON_ERROR' });
 });
