@@ -14,6 +14,7 @@ import { toAppDefinition } from '../../features/definitions/responses.ts';
 import type { ComparableChange } from '../../features/rollout/change-outcome.ts';
 import { isRestart } from '../../features/rollout/change-timing.ts';
 import { type Edit, planEdit } from '../../features/rollout/edit.ts';
+import { differencesOf } from '../../features/versions/differences.ts';
 import {
   checkDelayReset,
   checkDeploymentEnded,
@@ -90,11 +91,7 @@ async function sendPastOwnLocks({ id, effect, path, ...call }: WorkloadChange, f
 /** Marathon ignores the lock, and cancels nothing, for a definition that it has already. */
 async function isUnchanged(id: string, effect: ComparableChange): Promise<boolean> {
   if (effect.kind !== 'putApp') return false;
-  const [{ differencesOf }, apps] = await Promise.all([
-    import('../../features/versions/differences.ts'),
-    readSomeApps([id]),
-  ]);
-  const stored = apps.get(id);
+  const stored = (await readSomeApps([id])).get(id);
   return stored !== undefined && differencesOf(stored, effect.app).length === 0;
 }
 

@@ -74,7 +74,7 @@ async function wipeUpgradesOf(guard: TaskGuard, ids: readonly string[]): Promise
     scheduledIds,
     isUnanswered: isUnreachable,
   }))
-    progress.note?.(`  ${id}: its unfinished upgrade's tasks are removed first, so that the healthy ones stay`);
+    progress.note?.(`  ${id}: removed the unfinished upgrade's tasks first, to keep the healthy ones`);
 }
 
 /** Returns a client whose event streams tell the destination which instances wait for their launch. */

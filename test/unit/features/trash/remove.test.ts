@@ -41,6 +41,7 @@ async function createShop() {
     app: async (id: string) => findApp(id),
     apps: async () => apps,
     queue: async () => [],
+    info: async () => ({ version: '1.11.24' }),
     deployments: async () => faults.locks,
     async *events(signal: AbortSignal) {
       const stream = on(events, 'event', { signal });
