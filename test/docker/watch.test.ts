@@ -18,6 +18,7 @@ const serverScript = (word: string) => httpServer(8080, `${word}$ENV{SUFFIX}`).r
 /** The command stands for a compiler: it rejects a broken source, and writes into a folder that git ignores. */
 const config = (suffix: string) => `
 apps: [marathon.json]
+strict: false
 build:
   - app: /web
     context: out
@@ -94,6 +95,9 @@ describe.skipIf(none)('deploy --watch in Docker', () => {
   it('follows the sources, the Dockerfile and the settings of `build`, but not its output', async ({
     onTestFinished,
   }) => {
+    // In a strict cluster, a save waits for a stopping task, since Marathon 1.11 would stop a healthy one in its place.
+    writeFileSync(join(workspace.folder, 'devcluster.yml'), 'strict: false\n');
+    await workspace.spawn('up', '--json').json();
     write('marathon.json', JSON.stringify(app));
     write('devcluster.yml', config('-a'));
     write('docker/Dockerfile', dockerfile);
