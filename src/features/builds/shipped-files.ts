@@ -111,9 +111,13 @@ async function selectFilesInImage(
   try {
     copies = await mkdtemp(join(tmpdir(), 'devcluster-image-'));
     for (const [i, file] of files.entries()) {
-      const copy = join(copies, String(i));
-      await runDocker(['cp', `${container}:${file.imagePath.replace(baseWorkdir, () => workdir)}`, copy], { signal });
-      if (await haveSameContent(copy, join(folder, file.path)).catch(fallBackTo(false))) found.push(file);
+      // A later `WORKDIR` hides the base image's working folder, which is often the root.
+      const paths = new Set([workdir, ''].map((each) => file.imagePath.replace(baseWorkdir, () => each)));
+      for (const [j, path] of [...paths].entries()) {
+        const copy = join(copies, `${i}-${j}`);
+        await runDocker(['cp', `${container}:${path}`, copy], { signal });
+        if (await haveSameContent(copy, join(folder, file.path)).catch(fallBackTo(false))) found.push(file);
+      }
     }
     return found;
   } finally {
