@@ -3,6 +3,7 @@
  * successor must not run together. So whatever is sure to fail a later part is found before the first one.
  */
 
+import { isKnownVersion } from '#protocols/marathon/known-version';
 import type { AppInput, DeploymentResult, GroupInfo, GroupInput, MarathonInfo } from '#protocols/marathon/types';
 import { findUpstreamIssues } from '#protocols/marathon/upstream-rules/index';
 import { amendError, DevclusterError, ifFound } from '#support/errors';
@@ -71,7 +72,7 @@ async function assertAppsAreValid(change: GroupChange): Promise<void> {
 /** The rules only hold for Marathon 1.11. A strict Marathon counts as upstream. Otherwise the embedded one only refuses a whole group whose `enforceRole` really changes. */
 async function isUpstream({ client, changesEnforceRole }: GroupChange): Promise<boolean> {
   const { buildref, version } = await client.info();
-  return /^v?1\.11\./.test(version) && (!changesEnforceRole || buildref !== 'embedded');
+  return isKnownVersion(version) && (!changesEnforceRole || buildref !== 'embedded');
 }
 
 function explainPartialChange(error: unknown, { current }: GroupChange, removed: readonly string[]): unknown {

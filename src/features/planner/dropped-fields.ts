@@ -1,6 +1,7 @@
 // Marathon 1.11 accepts some fields of an app without storing them, so they would count as a change in every plan.
 
 import { isArchive } from '#protocols/marathon/definition/modernize';
+import { isKnownVersion } from '#protocols/marathon/known-version';
 import type { MarathonInfo } from '#protocols/marathon/types';
 import { isObject } from '#support/values/is-object';
 import { isPod } from '../definitions/definition.ts';
@@ -8,7 +9,7 @@ import type { WorkloadDefinition } from '../definitions/shape.ts';
 
 /** The embedded Marathon stores these fields, and other upstream versions may do so. */
 export function isKnownToDropFields({ buildref, version }: Pick<MarathonInfo, 'buildref' | 'version'>): boolean {
-  return buildref !== 'embedded' && /^v?1\.11\./.test(version);
+  return buildref !== 'embedded' && isKnownVersion(version);
 }
 
 /** @param keepsExecutorResources whether the app has them already, or is sent in a group, where Marathon reads them */

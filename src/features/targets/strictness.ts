@@ -1,5 +1,6 @@
 // Decides whether strict mode applies to a destination, for the commands and the library alike.
 
+import { isKnownVersion } from '#protocols/marathon/known-version';
 import { isRefusal } from '#protocols/operations/refusal';
 import type { MarathonClient } from '../../clients/marathon.ts';
 import type { ClusterRecord } from '../../cluster/state/record.ts';
@@ -19,5 +20,5 @@ export async function isTargetStrict(marathon: Pick<MarathonClient, 'info'>, cho
   if (chosen !== undefined) return chosen;
   // A user may lack the right to read the version. An outage must not turn strict mode off.
   const info = await marathon.info().catch((error: unknown) => (isRefusal(error) ? undefined : Promise.reject(error)));
-  return /^v?1\.11\./.test(info?.version ?? '');
+  return isKnownVersion(info?.version ?? '');
 }

@@ -7,6 +7,7 @@
 
 import { sleep } from '#support/async/retry';
 import { DevclusterError, messageOf } from '#support/errors';
+import { isKnownVersion } from '../marathon/known-version.ts';
 import type { AppInfo, AppJson, DeploymentInfo, MarathonInfo, Task } from '../marathon/types.ts';
 import { findSurplus, type UpgradeState } from '../marathon/upgrade-surplus.ts';
 import { listTasks } from '../marathon/workload.ts';
@@ -69,7 +70,7 @@ export async function wipeFailedUpgrades(
     (id): AppWipe => ({ ...options, effects, id, wipedIds: new Set(), wipeCount: 0, versions: new Map() }),
   );
   try {
-    if (ids.length === 0 || !/^v?1\.11\./.test((await effects.info()).version)) return [];
+    if (ids.length === 0 || !isKnownVersion((await effects.info()).version)) return [];
     const keepTrying = (error: unknown) =>
       options.isUnanswered?.(error) && performance.now() < options.deadline ? false : Promise.reject(error);
     // All apps are read in every round, since one may get new tasks while another is waited for.
