@@ -40,10 +40,11 @@ async function runRouter(args: readonly string[]): Promise<void> {
     if (settingsFolder) writeSettingsInForce(settingsFolder, settings);
     log.info('the list is in force', { entries: settings.allowed.length });
   };
+  // A command may send its request as soon as it has seen the report.
+  const requests = settingsFolder ? watchRequests(settingsFolder) : [];
   reportSettings(first);
   printStatus({});
-  if (!settingsFolder) return;
-  for await (const settings of watchRequests(settingsFolder)) {
+  for await (const settings of requests) {
     await router.applySettings(settings);
     reportSettings(settings);
   }

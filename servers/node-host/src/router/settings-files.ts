@@ -21,10 +21,14 @@ export function writeSettingsInForce(folder: string, settings: RouterSettings): 
   renameSync(`${file}.new`, file);
 }
 
-/** Yields each new request. One from before the router's start is ignored, since commands have reported the old list since. */
-export async function* watchRequests(folder: string): AsyncGenerator<RouterSettings> {
+/** Yields each request that follows this call. An earlier one is ignored, since commands have reported the old list since. */
+export function watchRequests(folder: string): AsyncGenerator<RouterSettings> {
   const read = () => valueOr(() => readFileSync(join(folder, routerFiles.requested), 'utf8'), '');
-  for (let lastSeen = read(); ; await sleep(pollIntervalMs)) {
+  return pollRequests(read, read());
+}
+
+async function* pollRequests(read: () => string, earlierText: string): AsyncGenerator<RouterSettings> {
+  for (let lastSeen = earlierText; ; await sleep(pollIntervalMs)) {
     const text = read();
     // Docker may not have written all of the file yet.
     const settings = text === lastSeen ? undefined : valueOr(() => selectRouterSettings(JSON.parse(text)), undefined);
