@@ -276,7 +276,7 @@ export const settings = {
   parallel: {
     kind: 'boolean',
     description:
-      'Whether `up` deploys the apps at once, as far as their dependencies allow. Default: one file after the other',
+      'Whether `up` and `deploy` deploy the apps at once, as far as their dependencies allow; never on a target. Default: one file after the other',
   },
   variables: {
     kind: 'structure',

@@ -1,9 +1,12 @@
-// `run --attach` gives a command the user's running cluster, and leaves that as it is.
-import { writeFile } from 'node:fs/promises';
+// `run --attach` gives a command the user's running cluster, after deploying the edits of its running apps.
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { startStubServer } from '../support/stub-server.ts';
+import { commitAndAddWorktrees, noGit } from '../support/worktrees.ts';
 import { it } from './fixture.ts';
+import { sleepAfter } from './health-checks.ts';
+import { listRunningTasks, plainApp } from './volume-apps.ts';
 import { bin } from './workspace.ts';
 
 const server =
@@ -44,3 +47,49 @@ it('starts no cluster, and refuses the options of a new one', async ({ workspace
   expect(await attach()).toMatchObject({ code: 'NO_SUCH_CLUSTER' });
   expect(await attach('--nodes', '2')).toMatchObject({ code: 'USAGE', message: expect.stringContaining('--nodes') });
 });
+
+it.skipIf(noGit)(
+  'deploys the edits of only those apps that run, and that nothing else looks after',
+  async ({ workspace }) => {
+    const folder = join(workspace.folder, 'project');
+    const shell = workspace.with({ folder });
+    const write = (name: string, value: unknown) => writeFile(join(folder, name), JSON.stringify(value));
+    const createApp = (name: string, mem: number) =>
+      plainApp(`/${name}`, { mem, ...sleepAfter(`echo ${mem} >${workspace.folder}/${name}`) });
+    const names = ['edited', 'stopped', 'removed', 'watched', 'intercepted', 'replaced'];
+    const define = (mem: number) => Promise.all(names.map((name) => write(`${name}.json`, createApp(name, mem))));
+    await mkdir(folder);
+    await define(16);
+    await write('same.json', plainApp('/same'));
+    await write('devcluster.yml', { nodes: 1, samples: false, apps: [...names, 'same'].map((name) => `${name}.json`) });
+    await write('by-hand.json', createApp('replaced', 17));
+    commitAndAddWorktrees(folder);
+    for (const line of ['up', 'stop /stopped', 'remove /removed --yes', 'deploy by-hand.json'])
+      await shell.run(...line.split(' '), '--json').json();
+    // This watch reads a copy of the file, so it deploys nothing for the edit below.
+    await mkdir(join(workspace.folder, 'copy'));
+  await write('../copy/watched.json', createApp('watched', 16));
+    const watch = shell.spawn('deploy', '--watch', '../copy/watched.json');
+    await watch.waitForOutput('deploy /watched');
+    await shell.run('deploy', '/watched', '--json').json();
+    const intercept = shell.spawn('intercept', '/intercepted', '--', 'sh', '-c', 'echo serving; exec sleep 1000');
+    await intercept.waitForOutput('serving\n');
+    const before = await listRunningTasks(shell);
+
+    await define(32);
+    const attach = () => shell.spawn('run', '--attach', '--', 'cat', `${workspace.folder}/edited`);
+    expect(await attach()).toMatchObject({ code: 0, stdout: '32\n' });
+    const { changes } = await shell.run('diff', '--json').json<{ changes: { id: string; change: string }[] }>();
+    const pendingIds = changes.flatMap(({ id, change }) => (change === 'none' ? [] : id));
+    expect(pendingIds).toEqual(names.slice(1).map((name) => `/${name}`));
+    expect(await listRunningTasks(shell)).toEqual({ ...before, '/edited': [expect.any(String)] });
+
+    for (const command of [watch, intercept]) command.child.kill('SIGINT');
+    await Promise.all([watch, intercept]);
+    await attach();
+    expect(await readFile(join(workspace.folder, 'watched'), 'utf8')).toBe('32\n');
+
+    await write('edited.json', plainApp('/edited', { cmd: 'exit 1', healthChecks: [] }));
+    expect(await attach()).toMatchObject({ code: 7, stdout: '' });
+  },
+);

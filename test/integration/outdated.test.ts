@@ -38,7 +38,7 @@ async function startProject(workspace: Workspace, files: Record<string, string |
 }
 
 describe.skipIf(noGit)('the warning about outdated apps', () => {
-  it('names each cause once in each command, until its advice is followed', { tags: ['release'] }, async ({
+  it('names each cause until its advice is followed, and `diff` plans what it names', { tags: ['release'] }, async ({
     workspace,
   }) => {
     const [command, env] = ['sh {{folder}}/dist/main.sh', { KEY: '{{secret.KEY}}' }];
@@ -61,6 +61,7 @@ describe.skipIf(noGit)('the warning about outdated apps', () => {
       'dist/main.sh': 'echo 1',
       key: 'first',
       code: '1',
+      'other.json': createApp('/other', 'true'),
     });
     const { MARATHON_URL: url } = (await shell.run('env', '--json').json()) as Record<string, string>;
     const relaunchFromDiscardedEdit = async () => {
@@ -72,36 +73,38 @@ describe.skipIf(noGit)('the warning about outdated apps', () => {
     };
     const all = ['/pod', '/shop/api', '/web'];
     const causes = [
-      { text: 'code', ids: all, cause: () => write('code', '2'), isSeenByDeploy: true },
+      { text: 'code', ids: all, cause: () => write('code', '2') },
       { text: 'dist/main.sh', ids: all, cause: () => write('dist/main.sh', 'echo 2') },
       { text: 'code', ids: ['/web'], cause: relaunchFromDiscardedEdit },
       { text: 'the secret KEY', ids: all, cause: () => write('key', 'second') },
     ];
-    for (const { text, ids, cause, isSeenByDeploy } of causes) {
+    const listPlanned = async () => {
+      const { changes } = await shell.run('diff', '--json').json<{ changes: { id: string; change: string }[] }>();
+      return changes.flatMap(({ id, change }) => (change === 'none' ? [] : id)).sort();
+    };
+    for (const { text, ids, cause } of causes) {
       const listNamed = (warnings: string[]) =>
         warnings.map((each) => all.filter((id) => each.includes(`${id}: ${text} has changed since its task started.`)));
       await cause();
-      const warnings = await run('up');
-      expect(listNamed(warnings), text).toEqual([ids]);
-      for (const line of ['onboard --yes', ...(isSeenByDeploy ? [] : ['deploy', 'diff'])])
-        expect(await run(line), `${line}: ${text}`).toEqual(warnings);
-      if (isSeenByDeploy) expect(await run('diff')).toEqual([]);
-      else expect(await shell.run('diff', '--json').json()).toMatchObject({ changed: false });
+      expect(await listPlanned(), text).toEqual(ids);
+      expect(await run('diff'), text).toEqual([]);
       expect(listNamed(await run('status /web')), text).toEqual([['/web']]);
+      const warnings = await run('diff other.json');
+      expect(listNamed(warnings), text).toEqual([ids]);
       await followAdvice(warnings[0]);
-      expect(await run('up'), `after the advice: ${text}`).toEqual([]);
+      expect(await listPlanned(), `after the advice: ${text}`).toEqual([]);
     }
 
     write('key', 'wrong');
-    expect(await run('up')).toHaveLength(1);
+    expect(await listPlanned()).toEqual(all);
     write('key', 'second');
-    expect(await run('up'), 'after the secret is restored').toEqual([]);
+    expect(await listPlanned(), 'after the secret is restored').toEqual([]);
 
     write('dist/main.sh', 'echo 3');
     await run(`target add staging ${url}`);
     await run('target use staging');
-    for (const line of ['up', 'diff --target local', `status /web -c ${workspace.cluster}`])
-      expect(await run(line), line).toEqual([expect.stringContaining('restart-app /web --target local')]);
+    for (const line of ['diff other.json --target local', `status /web -c ${workspace.cluster}`])
+      expect(await run(line), line).toEqual([expect.stringMatching(/deploy .*\/web.* --target local/)]);
     expect((await shell.run('diff', 'shop.json', '--plain-secrets')).stderr).not.toContain('To update');
     await run('target use local');
   });
@@ -136,9 +139,9 @@ describe.skipIf(noGit)('the warning about outdated apps', () => {
     git('checkout', '-b', 'other');
     edit('other');
     git('commit', '-am', 'other');
-    expect(await run('up')).toEqual([expect.stringContaining('deploy /web /writer')]);
+    expect(await run('status /web')).toEqual([expect.stringContaining('deploy /web')]);
     git('checkout', '-');
-    expect(await run('up')).toEqual([]);
+    expect(await run('status /web')).toEqual([]);
     edit('2');
     expect(await run('status /writer')).toEqual([expect.stringContaining('/writer: code has changed')]);
     expect(await run('deploy')).toEqual([]);

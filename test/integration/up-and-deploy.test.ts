@@ -1,58 +1,12 @@
 /** @module-tag release */
-// Which of `up` and `deploy` restarts an app that runs from a folder, and runs its job.
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+// What `up` and `deploy` do to a project whose cluster has changed beneath it. same-path.test.ts has ordinary edits.
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { commitAndAddWorktrees, noGit } from '../support/worktrees.ts';
 import { it } from './fixture.ts';
-import { listRunningTasks, plainApp } from './volume-apps.ts';
-
-it.skipIf(noGit)(
-  '`deploy` after `up` restarts an app only for a changed file, and `up` only after `deploy`',
-  async ({ workspace }) => {
-    const folder = join(workspace.folder, 'project');
-    const write = (name: string, value: unknown) => writeFileSync(join(folder, name), JSON.stringify(value));
-    const define = (fields: object = {}) => {
-      const app = (id: string) => plainApp(id, { cmd: 'cd {{folder}} && exec sleep 1000', ...fields });
-      write('apps.json', [app('/web'), { id: '/group', apps: [app('api')] }]);
-    };
-    mkdirSync(folder);
-    define();
-    write('devcluster.yml', {
-      nodes: 1,
-      samples: false,
-      apps: ['apps.json'],
-      prepare: [{ app: '/web', run: 'test ! -e ../fails && echo >>../runs' }],
-    });
-    commitAndAddWorktrees(folder);
-    const shell = workspace.with({ folder });
-    await shell.run('up', '--json').json();
-    const countRuns = () => readFileSync(join(workspace.folder, 'runs'), 'utf8').length;
-    const observe = async (command: string) => {
-      const [tasks, runs] = [Object.values(await listRunningTasks(shell)).flat(), countRuns()];
-      await shell.run(command, '--json').json();
-      const remaining = Object.values(await listRunningTasks(shell)).flat();
-      return { replaced: tasks.filter((id) => !remaining.includes(id)).length, jobs: countRuns() - runs };
-    };
-
-    write('code', 1);
-    write('../fails', '');
-    expect((await shell.run('deploy')).code).toBe(7);
-    rmSync(join(workspace.folder, 'fails'));
-    expect(await observe('up')).toEqual({ replaced: 0, jobs: 1 });
-    write('broken.json', plainApp('/web', { cmd: 'exit 1', healthChecks: [] }));
-    expect((await shell.run('deploy', 'broken.json', '--rollback', '--json')).stdout).toContain('ROLLED_BACK');
-    write('code', 'edited');
-    define({ instances: 2 });
-    expect(await observe('up')).toEqual({ replaced: 0, jobs: 1 });
-    define({ env: { MODE: 'new' } });
-    expect(await observe('up')).toEqual({ replaced: 4, jobs: 1 });
-    expect(await observe('deploy')).toEqual({ replaced: 0, jobs: 0 });
-    expect(await observe('up')).toEqual({ replaced: 0, jobs: 1 });
-    write('code', 2);
-    expect(await observe('up')).toEqual({ replaced: 2, jobs: 1 });
-  },
-);
+import { sleepAfter } from './health-checks.ts';
+import { plainApp } from './volume-apps.ts';
 
 it.skipIf(noGit)(
   "`deploy` replaces tasks that the cluster's start has launched from discarded code",
@@ -85,4 +39,43 @@ it("a project's root group leaves its catalog entries alone, unlike another file
   await workspace.run('deploy', '--json').json();
   const { changes } = await workspace.run('diff', 'other.json', '--json').json();
   expect(changes).toMatchObject([{ id: '/catalog/queue', change: 'remove' }]);
+});
+
+it("fails `start`, `restart` and `up` for an app that doesn't come back, but `up` only for the project's", async ({
+  workspace,
+}) => {
+  const write = (name: string, value: unknown) => writeFileSync(join(workspace.folder, name), JSON.stringify(value));
+  const createApp = (id: string) => plainApp(id, sleepAfter(`test -e ${workspace.folder}${id}.needed || exit 1`));
+  const runAfterStop = async (...args: string[]) => {
+    await workspace.run('stop', '--json').json();
+    const { code, stdout, stderr } = await workspace.run(...args, '--json');
+    return { code, error: JSON.parse(stdout).error, stderr };
+  };
+  for (const name of ['web', 'other', 'extra']) {
+    write(`${name}.json`, createApp(`/${name}`));
+    write(`${name}.needed`, '');
+  }
+  write('devcluster.yml', { nodes: 1, samples: false, apps: ['web.json', 'other.json'] });
+  await workspace.run('up', '--json').json();
+  await workspace.run('deploy', 'extra.json', '--json').json();
+
+  rmSync(join(workspace.folder, 'extra.needed'));
+  const failure = (id: string) => ({ code: 7, error: { code: 'APPS_NOT_BACK', details: { apps: [id] } } });
+  for (const command of ['start', 'restart'])
+    expect(await runAfterStop(command), command).toMatchObject(failure('/extra'));
+  expect(await runAfterStop('up')).toMatchObject({ code: 0, stderr: expect.stringContaining('/extra is not back') });
+
+  rmSync(join(workspace.folder, 'other.needed'));
+  expect(await runAfterStop('up', '/web')).toMatchObject(failure('/other'));
+  write('other.json', plainApp('/other'));
+  expect(await runAfterStop('up')).toMatchObject({ code: 0 });
+});
+
+it('deploys the files at once with `parallel: true`', async ({ workspace, cluster: _ }) => {
+  const write = (name: string, value: unknown) => writeFileSync(join(workspace.folder, name), JSON.stringify(value));
+  // The first app only gets healthy once the second one has started.
+  write('a.json', plainApp('/a', sleepAfter(`until test -e ${workspace.folder}/started; do sleep 0.05; done`)));
+  write('b.json', plainApp('/b', sleepAfter(`touch ${workspace.folder}/started`)));
+  write('devcluster.yml', { nodes: 1, parallel: true, apps: ['a.json', 'b.json'] });
+  expect(await workspace.run('deploy')).toMatchObject({ code: 0, stdout: 'deployed: /a\ndeployed: /b\n' });
 });

@@ -191,6 +191,8 @@ export const errorCodes = {
       'An app keeps crashing, or needs more resources or other ports than any node has. The message has the reason.',
     DEPLOYMENT_TIMEOUT:
       "The apps weren't running and healthy in time, or a rule such as a constraint keeps them off every node.",
+    APPS_NOT_BACK:
+      "`up`, `start` or `restart` has started the nodes, but an app doesn't run. The message has the reason.",
     ROLLED_BACK: 'A deployment failed, and devcluster has restored the previous version.',
     REMOVAL_NOT_CONFIRMED: "A change of a target would remove an app that its question didn't name.",
     TARGET_CHANGED: 'Somebody changed an app on a target while a command waited for confirmation to replace it.',

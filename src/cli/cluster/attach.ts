@@ -1,4 +1,4 @@
-// `run --attach` gives a command the addresses of the user's running cluster, and never changes that cluster itself.
+// `run --attach` gives a command the addresses of the user's running cluster, after deploying the edits of its apps.
 
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
@@ -6,6 +6,7 @@ import { buildAttachedEnvironment } from '../../cluster/access/environment.ts';
 import { inspectCluster } from '../../cluster/status.ts';
 import { settingRows } from '../../config/settings.ts';
 import type { Context } from '../commands.ts';
+import { deployEdits } from '../deploying/deploy-edits.ts';
 import { settingValues } from '../table/setting-options.ts';
 import { resolveScope } from './configuration.ts';
 import { type CliCluster, openCluster } from './open-cluster.ts';
@@ -23,6 +24,7 @@ export async function attachToCluster(
     throw new DevclusterError('missing', 'CLUSTER_STOPPED', `The cluster '${plan.name}' is stopped`, {
       hint: adaptCommands('Run `devcluster start` first.'),
     });
+  await deployEdits(context, cluster);
   const { endpoints } = await inspectCluster(record, runtime);
   return { cluster, environment: buildAttachedEnvironment(plan, endpoints, new Date()) };
 }

@@ -1,4 +1,4 @@
-// The one warning of `up`, `onboard`, `deploy`, `diff` and `status APP` about apps whose files or secrets have changed.
+// Warns of apps whose files or secrets have changed, in `status APP` and in a command that deploys only other apps.
 import { existsSync } from 'node:fs';
 import { dirname, relative } from 'node:path';
 import { topLevelOf } from '#protocols/marathon/definition/path-id';
@@ -8,32 +8,22 @@ import { fallBackTo } from '#support/ignored-errors';
 import { formatShellLine } from '#support/processes/shell-quoting';
 import type { OpenCluster } from '../../cluster/context.ts';
 import { joinWithAnd } from '../../components/outage.ts';
-import { findOutdatedApps, type OutdatedQuery } from '../../features/outdated/find.ts';
+import { findOutdatedApps } from '../../features/outdated/find.ts';
 import type { OutdatedApp } from '../../features/outdated/types.ts';
-import type { AppPlan } from '../../features/planner/types.ts';
 import type { CommandContext } from '../table/spec.ts';
-
-interface WarningOptions extends OutdatedQuery {
-  /** What the command deploys or lists. An app whose tasks end by that needs no warning. */
-  changes?: readonly Pick<AppPlan, 'id' | 'action'>[];
-}
 
 /** @param cluster undefined for a target, whose tasks have neither this machine's files nor its secrets */
 export async function warnOfOutdatedApps(
   context: CommandContext,
   cluster: OpenCluster | undefined,
-  { changes, ...options }: WarningOptions = {},
+  isSelected: (id: string) => boolean = () => true,
 ): Promise<OutdatedApp[]> {
   if (!cluster) return [];
-  const handledIds = (changes ?? [])
-    .filter(({ action }) => !['keep', 'scale'].includes(action.kind) || action.instances.after === 0)
-    .map(({ id }) => id);
-  const query = { ...options, loadedIds: changes?.map(({ id }) => id) };
-  const outdated = (await findOutdatedApps(context, cluster, query)).filter(({ app }) => !handledIds.includes(app));
+  const outdated = await findOutdatedApps(context, cluster, { isSelected });
   if (outdated.length === 0) return [];
   const hasDefaultTarget = await context.targetChoice.hasDefault().catch(fallBackTo(true));
   const targetOption = hasDefaultTarget ? ' --target local' : '';
-  const edited = outdated.filter(({ files }) => files?.isSeenByDeploy);
+  const edited = outdated.filter(({ files }) => files.length > 0);
   const deployArguments = new Set(edited.map((app) => chooseDeployArgument(context.cwd, cluster, app)));
   const deployment = adaptCommands`devcluster deploy ${formatShellLine([...deployArguments])}${targetOption}`;
   const restarts = outdated
@@ -45,8 +35,7 @@ export async function warnOfOutdatedApps(
   return outdated;
 }
 
-function describeApp({ app, files, secrets }: OutdatedApp): string {
-  const paths = files?.paths ?? [];
+function describeApp({ app, files: paths, secrets }: OutdatedApp): string {
   const names = [
     ...(paths.length > 3 ? [...paths.slice(0, 2), `${paths.length - 2} more files`] : paths),
     ...secrets.map((name) => `the secret ${name}`),

@@ -37,12 +37,14 @@ export async function run(
     (error: unknown) => rethrowExplained(context, 'deploy', error),
   );
   const { changes } = planned;
+  const ids = changes.map(({ id }) => id);
+  const warnOfOtherApps = () => warnOfOutdatedApps(context, destination.cluster, (id) => !ids.includes(id));
   if (dryRun) {
     context.output.result(
       { changes, findings: planned.findings.map(findingToJson) },
       formatPlan(planned, context.output.style),
     );
-    await warnOfOutdatedApps(context, destination.cluster, planned);
+    await warnOfOtherApps();
     return 0;
   }
   // The differences aren't printed if all apps are new. Unchanged apps are sent too, and Marathon leaves them alone.
@@ -51,14 +53,13 @@ export async function run(
   const listed = context.progress.isBrief && destination.cluster ? selectUserChanges(planned) : relevant;
   if (listed.length > 0 && changes.some(({ change }) => change !== 'create'))
     context.progress.note(formatChanges(listed, context.renderer.style, planned));
-  const ids = changes.map(({ id }) => id);
   const confirmedRemovals = await confirmPlan(context, destination, planned);
   const options = { ...(await readDeployOptions(context, destination)), confirmedRemovals };
   await pushPlannedImages(context, destination, planned);
   const deployed = await deployPlan(context, destination, planned, { ...options, forcesJobs: context.options.prepare });
   const [appUrls] = await Promise.all([
     fetchAppUrls(destination.cluster?.plan, (id) => ids.includes(id)),
-    warnsOfOutdatedApps && warnOfOutdatedApps(context, destination.cluster, planned),
+    warnsOfOutdatedApps && warnOfOtherApps(),
   ]);
   return reportDeployments(context, deployed, { definedIds: ids, appUrls });
 }

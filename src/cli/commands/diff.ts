@@ -28,5 +28,5 @@ export async function run(command: Context<'diff'>): Promise<void> {
     },
     formatPlan(planned, context.output.style),
   );
-  await warnOfOutdatedApps(context, destination.cluster, planned);
+  await warnOfOutdatedApps(context, destination.cluster, (id) => changes.every((change) => change.id !== id));
 }

@@ -104,10 +104,8 @@ async function startCluster(onboarding: Onboarding): Promise<void> {
   const { context, from } = onboarding;
   printHeading(onboarding, '3. Cluster');
   const up = await import('./up.ts');
-  const labelledFile = from ? undefined : findProjectDefinition(context);
-  onboarding.definition = labelledFile;
+  onboarding.definition = from ? undefined : findProjectDefinition(context);
   const options = {
-    labelledFile,
     suggestsCommands: false,
     warnsOfOutdatedApps: false,
     startedAt: performance.now(),

@@ -14,7 +14,6 @@ import { reportFailedStart } from '../../features/reports/failed-start.ts';
 import { saveFailure } from '../../features/reports/failure.ts';
 import { removeReports } from '../../features/reports/folders.ts';
 import {
-  deployFirstApps,
   generateClusterName,
   resolveTestEnvironment,
   startTemporaryCluster,
@@ -72,8 +71,8 @@ async function runWithCluster(command: RunContext): Promise<number> {
   const forwarder = createAppForwarder(cluster, warn);
   let code: number | undefined;
   try {
-    await deployOrReport(context, cluster, loaded.config.apps);
     const hasApps = loaded.config.apps.length + loaded.config.catalog.length > 0;
+    if (hasApps) await deployOrReport(context, cluster, loaded.config.apps);
     const variables = {
       ...(hasApps && (await fetchEntryVariables(cluster.record.plan))),
       ...cluster.environment,
@@ -144,6 +143,7 @@ async function deployOrReport(
   cluster: TemporaryCluster,
   apps: LoadedConfig['config']['apps'],
 ): Promise<void> {
+  const { deployFirstApps } = await import('../../features/temporary/first-apps.ts');
   let definitions: readonly Definitions[] | undefined;
   try {
     await deployFirstApps(context, cluster, apps, (loaded) => {

@@ -24,8 +24,6 @@ import { settingValues } from '../table/setting-options.ts';
 interface StepOptions extends Pick<BringUpOptions, 'firstAttempt'> {
   /** `onboard` deploys more apps afterwards, and warns at its own end. */
   warnsOfOutdatedApps?: boolean;
-  /** A definition whose apps get the labels with their commit, so that the following `deploy` doesn't restart them. */
-  labelledFile?: string | undefined;
   /** `onboard` suggests commands itself, after its last step. */
   suggestsCommands?: boolean;
   /** When the user began to wait, on the clock of `performance.now()`. By default, at the start of the process. */
@@ -39,7 +37,7 @@ export function run(context: Context<'up'>): Promise<number> {
 }
 
 export async function startAndReport(command: Context<'up'>, stepOptions: StepOptions): Promise<number> {
-  const { labelledFile, firstAttempt, warnsOfOutdatedApps = true } = stepOptions;
+  const { firstAttempt, warnsOfOutdatedApps = true } = stepOptions;
   trace('up begins');
   const loaded = await loadConfiguration(command);
   const selection =
@@ -54,7 +52,6 @@ export async function startAndReport(command: Context<'up'>, stepOptions: StepOp
   const formerClusters = await findFormerClusters(context, record);
   const result = await bringUp(context, {
     ...toBringUpOptions(context, loaded),
-    labelledFile,
     selection,
     firstAttempt,
   }).catch(async (error: unknown) => {
@@ -64,7 +61,7 @@ export async function startAndReport(command: Context<'up'>, stepOptions: StepOp
   await warnOfLostResolver(toClusterContext(context), result.record.name);
   await printResult(context, result, stepOptions);
   await warnOfFormerClusters(context, formerClusters);
-  if (warnsOfOutdatedApps) await warnOfOutdatedApps(context, result, { readGit: result.readGit });
+  if (warnsOfOutdatedApps) await warnOfOutdatedApps(context, result, (id) => !result.plannedIds.includes(id));
   trace('done');
   return hasFailedDeployment(result) ? exitCodes.deployment : exitCodes.ok;
 }

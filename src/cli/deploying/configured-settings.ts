@@ -64,6 +64,7 @@ function isAdapting(file: ConfigText): boolean {
     /^[^#\n]*\bpatches["']?\s*:/m.test(file.text) ||
     hasBuildOrVariables(file) ||
     hasKey(file, 'prepare') ||
+    hasKey(file, 'parallel') ||
     hasCommand(file)
   );
 }

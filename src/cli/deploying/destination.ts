@@ -47,6 +47,11 @@ export async function openClusterDestination(
   await warnOfDaemonMismatch(cluster.context, cluster.record);
   if (changedApp !== undefined) await finishCommandThatStopped(context, cluster, changedApp);
   await warnOfInterruptedCommand(context, cluster.record);
+  return toCommandDestination(context, cluster);
+}
+
+/** Returns a cluster's destination, which reads its settings and secrets from the command's configuration. */
+export function toCommandDestination(context: CommandContext, cluster: OpenCluster): ClusterDestination {
   const readLocalSettings = async () =>
     (await import('./configured-settings.ts')).readLocalSettings(context, cluster.record);
   return {

@@ -13,6 +13,7 @@ import { type IdIndex, indexIds, resolveId } from '../../features/tasks/resolve-
 import { configSources } from '../cluster/configuration.ts';
 import { assertNoTargetForIds } from '../cluster/ids-on-targets.ts';
 import type { Context } from '../commands.ts';
+import type { CommandContext } from '../table/spec.ts';
 import { readConfiguredApps } from './configured-settings.ts';
 import { createSelectionReporter } from './selection-text.ts';
 
@@ -67,7 +68,7 @@ async function indexProjectIds(context: Context<'deploy'>): Promise<IdIndex> {
 }
 
 /** Lists the `apps` of devcluster.yml or, without any, the marathon.json of the current folder. */
-export async function listProjectDefinitions(context: Context<'deploy'>): Promise<PlanOptions['paths']> {
+export async function listProjectDefinitions(context: CommandContext): Promise<PlanOptions['paths']> {
   const sources = configSources(context);
   const file = await findFile(sources);
   const apps = file ? await readConfiguredApps(sources, file, { onlyIfAdapted: false }) : [];

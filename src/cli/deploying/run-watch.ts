@@ -25,7 +25,7 @@ import { createArgumentExplainer } from './named-ids.ts';
 import { reportOmittedApps } from './omitted-apps.ts';
 import { createPendingSettingsWarner } from './pending-settings.ts';
 import { readPlanOptions } from './plan-options.ts';
-import { createSaveReporter } from './save-report.ts';
+import { createSaveReporter, printStep } from './save-report.ts';
 import { formatStatusLines } from './status-lines.ts';
 
 /** Deploys each save until Ctrl-C. It asks for confirmation only once. */
@@ -61,6 +61,7 @@ export async function runWatch(
     }),
     output: createOutputPrinter(context, showStatus !== undefined),
     reportSave: createSaveReporter(context, destination),
+    reportJob: (app, lastLine) => printStep(context, `prepare ${app}`, lastLine && `(${lastLine.trim()})`),
     reportIncident: createIncidentPrinter(context),
     showStatus,
     reportError(error) {

@@ -67,7 +67,7 @@ export function createSaveReporter(context: CommandContext, { cluster }: Destina
 const toTitle = ({ id, change }: PlannedChange) => `${change === 'remove' ? 'remove' : 'deploy'} ${id}`;
 
 /** With --verbose, the deployment's own steps have said this already. */
-function printStep({ progress, globals }: CommandContext, title: string, result: string): void {
+export function printStep({ progress, globals }: CommandContext, title: string, result: string | undefined): void {
   if (!globals.verbose) progress.steps([title])[0]!.done(result);
 }
 

@@ -42,7 +42,7 @@ export async function printAppStatus(
   const status = await fetchAppStatus(context, destination, normalizeId(text));
   const { output, renderer } = context;
   output.result(status.document, formatAppStatus(status, output.style, renderer.stdout.rows));
-  await warnOfOutdatedApps(context, destination.cluster, { onlyId: normalizeId(text) });
+  await warnOfOutdatedApps(context, destination.cluster, (id) => id === normalizeId(text));
   await noteLiveApps(context, destination.cluster.plan, normalizeId(text));
   return status.document;
 }

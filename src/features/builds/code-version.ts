@@ -108,18 +108,6 @@ export function labelImages(app: WorkloadDefinition, built: BuiltImages): Worklo
   return copyLabels(app, { labels }, [sourceLabels.image, sourceLabels.imageIds]);
 }
 
-/** Like `labelImages`, but an app that runs the same images keeps its pins, since each build may give a new id. */
-export function pinImages(
-  app: WorkloadDefinition,
-  built: BuiltImages,
-  running: WorkloadFields | undefined,
-): WorkloadDefinition {
-  const describeImages = (each: WorkloadFields) => [imagesOf(each), readCodeVersion(each).contents].join();
-  const labelled = labelImages(app, built);
-  const keepsPins = labelled !== app && running && describeImages(labelled) === describeImages(running);
-  return keepsPins ? withPinsOf(labelled, running) : labelled;
-}
-
 /** Returns a copy of the app with the source labels of `other`. */
 export const withSourceOf = (app: WorkloadDefinition, other: WorkloadFields): WorkloadDefinition =>
   copyLabels(app, other, Object.values(sourceLabels));

@@ -27,8 +27,9 @@ export async function describeFiles({ git, folder, index, changed }: Listing, ba
 }
 
 /**
- * Computes the labels of an app's files. The checkout's label includes which folders the app's paths lead to, since a task
- * stays in a deleted folder when a new one takes its path.
+ * Computes the labels of an app's files. They leave out its definition's file, which may define other apps too. The
+ * checkout's label includes which folders the app's paths lead to, since a task stays in a deleted folder when a new one
+ * takes its path.
  * @param app undefined for a target, whose tasks don't run on this machine
  */
 export function toFileLabels(files: readonly [string, string][], folder: string, definition: string, app?: object) {
@@ -40,6 +41,6 @@ export function toFileLabels(files: readonly [string, string][], folder: string,
   const sample = statsOf('/', './');
   const identify = (stats?: Stats) => [stats?.ino, sample?.birthtimeMs !== sample?.ctimeMs && stats?.birthtimeMs];
   const ids = [...folders].map((path) => identify(statsOf(folder, path)));
-  const checkout = hash([code, files.find(([name]) => name === definition), ...ids]);
+  const checkout = hash([code, ...ids]);
   return { [sourceLabels.files]: `${code} ${definition}`, ...(app && { [sourceLabels.checkout]: checkout }) };
 }

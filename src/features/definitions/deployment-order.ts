@@ -43,8 +43,12 @@ function toBatch(entries: readonly Entry[]): Batch {
   return { apps: select('apps'), groups: select('groups'), ...(enclosingGroups.length > 0 && { enclosingGroups }) };
 }
 
-/** Lists for each of the ordered deployments the indexes of the earlier ones that it depends on or overlaps with. */
-export function listPredecessors(batches: readonly Batch[]): number[][] {
+/**
+ * Lists for each of the ordered deployments the indexes of the earlier ones that it waits for. In parallel, those are only
+ * the ones that it depends on or overlaps with.
+ */
+export function listPredecessors(batches: readonly Batch[], isParallel = false): number[][] {
+  if (!isParallel) return batches.map((_, i) => [...Array(i).keys()]);
   const members = batches.map(listBatchMembers);
   return members.map((own, i) => {
     const ids = own.flatMap(({ id, dependencies }) => [id, ...dependencies]);

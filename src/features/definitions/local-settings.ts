@@ -4,7 +4,8 @@ import type { ClusterConfig } from '../../config/types.ts';
 import type { PatchUsage } from './patches.ts';
 
 /** The settings that adapt definitions to the user's own cluster, and where the configuration's apps are defined. */
-export interface LocalSettings extends Pick<ClusterConfig, 'patches' | 'build' | 'prepare' | 'variables' | 'apps'> {
+export interface LocalSettings
+  extends Pick<ClusterConfig, 'patches' | 'build' | 'prepare' | 'variables' | 'apps' | 'parallel'> {
   timeouts?: Pick<ClusterConfig['timeouts'], 'command'> | undefined;
   /** The configuration file; the library has none. */
   file?: string | undefined;
@@ -13,8 +14,8 @@ export interface LocalSettings extends Pick<ClusterConfig, 'patches' | 'build' |
 }
 
 export function toLocalSettings(config: ClusterConfig, file: string | undefined): LocalSettings {
-  const { patches, build, prepare, variables, apps, timeouts } = config;
-  return { patches, build, prepare, variables, apps, timeouts, file };
+  const { patches, build, prepare, variables, apps, parallel, timeouts } = config;
+  return { patches, build, prepare, variables, apps, parallel, timeouts, file };
 }
 
 /** Returns the folder in which commands run, and to which build contexts are relative. */

@@ -3,7 +3,7 @@
 import { toAbsoluteId } from '#protocols/marathon/definition/path-id';
 import { DevclusterError, withOutcome } from '#support/errors';
 import { groupBy } from '#support/values/group-by';
-import type { ClusterConfig, Preparation } from '../../config/types.ts';
+import type { Preparation } from '../../config/types.ts';
 import type { OperationContext } from '../context.ts';
 import type { LocalSettings } from '../definitions/local-settings.ts';
 import { openPrepareRecord } from '../jobs/prepare-record.ts';
@@ -15,7 +15,7 @@ import type { DefinitionsOptions, DeployRequest } from './types.ts';
 
 interface TogetherRequest extends DeployRequest {
   definitions: readonly SourcedFile[];
-  local: LocalSettings & Pick<ClusterConfig, 'parallel'>;
+  local: LocalSettings;
 }
 
 /**

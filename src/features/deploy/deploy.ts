@@ -1,13 +1,14 @@
 /**
- * The workflow of `deploy`, as its steps. `planDeployment` works out what will change, which is all that `diff` needs.
- * `pushPlannedImages` and `deployPlan` then carry the plan out. `up` and the library load their own definitions, and join
- * at `deployDefinitions`, so the earlier steps are loaded on demand.
+ * The one path from files to tasks. `planDefinitions` works out what loaded definitions will change, which is all that
+ * `diff` needs, and `deployDefinitions` carries that out. `up`, `run`, `--watch` and the library take the same steps.
  */
 
 import { toAbsoluteId } from '#protocols/marathon/definition/path-id';
 import type { OperationContext } from '../context.ts';
-import { allApps } from '../definitions/definition.ts';
+import { allApps, listFolderApps } from '../definitions/definition.ts';
 import { orderByDependencies } from '../definitions/deployment-order.ts';
+import type { DesiredFiles } from '../loading/load.ts';
+import { recordBaselines } from '../outdated/find.ts';
 import { finishInterruptedCommand } from '../recovery/interrupted.ts';
 import type { Deployed } from '../rollout/run-deployment.ts';
 import type { Destination } from '../targets/destination.ts';
@@ -15,7 +16,6 @@ import { noteEarlierData } from '../trash/notices.ts';
 import { assertRemovalsConfirmed } from './confirmed-removals.ts';
 import {
   announceRemovals,
-  assignLabelOwners,
   completeChange,
   runPrepareJobs,
   stopRestartedApps,
@@ -25,6 +25,7 @@ import {
 import { createEnclosingGroups } from './internal/create-groups.ts';
 import { warnOfUnmountedVolumes } from './internal/image-volumes.ts';
 import { createOwnVolumes } from './internal/own-volumes.ts';
+import type { PlanRun } from './internal/planning.ts';
 import { runBatches, suggestParallel } from './internal/run-batches.ts';
 import { watchVips } from './moved-vips.ts';
 import { recordPatchedFields } from './patched-fields.ts';
@@ -37,16 +38,36 @@ import type {
   PlanOptions,
 } from './types.ts';
 
-/** Loads and checks definitions, labels them with their source, and compares them with what runs. */
+/** Loads definitions, labels them with their source, and plans them. */
 export async function planDeployment(
   context: OperationContext,
   destination: Destination,
   options: PlanOptions,
 ): Promise<PlannedDeployment> {
   const steps = await import('./internal/planning.ts');
-  const buildRun = steps.createPlanRun(context, destination, options);
-  const loaded = await steps.loadAndBuild(buildRun);
-  const run = steps.withOneReading(buildRun);
+  const run = steps.createPlanRun(context, destination, options);
+  return planLoaded(steps, run, await steps.loadAndBuild(run));
+}
+
+/** Plans definitions that were loaded before their cluster existed, or that are a program's objects. */
+export async function planDefinitions(
+  context: OperationContext,
+  destination: Destination,
+  loaded: DesiredFiles,
+  options: Omit<PlanOptions, 'image'>,
+): Promise<PlannedDeployment> {
+  const steps = await import('./internal/planning.ts');
+  const run = steps.createPlanRun(context, destination, { ...options, image: loaded.imageSet.options });
+  return planLoaded(steps, run, loaded);
+}
+
+/** Checks definitions, and compares them with what runs. */
+async function planLoaded(
+  steps: typeof import('./internal/planning.ts'),
+  planRun: PlanRun,
+  loaded: DesiredFiles,
+): Promise<PlannedDeployment> {
+  const run = steps.withOneReading(planRun);
   const found = await steps.validateWithPreflight(run, loaded);
   await steps.warnOfProjectMistakes(run, loaded);
   const planned = await steps.planActions(run, loaded);
@@ -99,14 +120,17 @@ export async function deployDefinitions(
   request: DeployRequest,
   options: DefinitionsOptions,
 ): Promise<Deployed[]> {
-  const { definitions, local, project } = request;
+  const { definitions, local } = request;
   const appsWithJobs = local?.prepare?.map(({ app }) => toAbsoluteId(app));
   const batches = orderByDependencies(definitions, appsWithJobs);
   const warnOfEffects = await beginDeployments(context, destination, definitions, 'deploy');
   const { results, errors } = await runBatches({ context, destination, request, options }, batches, deployBatch);
   await warnOfEffects();
+  // A test runner lives on, and a compiler beside it often writes a program while its app is starting.
+  const mayRecord = !destination.cluster?.record.owner && !context.signal.aborted;
+  if (mayRecord && definitions.flatMap(listFolderApps).length > 0) await recordBaselines(context, destination.cluster);
   if (errors.length > 0) throw errors[0];
-  if (project && project.parallel === undefined) suggestParallel(context, batches, results);
+  if (local && local.parallel === undefined) suggestParallel(context, batches, results);
   return results;
 }
 
@@ -136,14 +160,12 @@ export { runPrepareJobs as prepareBatch };
 export async function deployBatch(run: BatchRun): Promise<Deployed> {
   await runPrepareJobs(run);
   await stopRestartedApps(run);
-  // If a job has failed, its app keeps its labels, so their owner only changes now.
-  const labelledBefore = await assignLabelOwners(run);
   const { change, removedIds } = await completeChange(run);
   assertRemovalsConfirmed(removedIds, run.options.confirmedRemovals, run.options.watch ? undefined : run.earlierRoots);
   const losses = await announceRemovals(run, removedIds);
   try {
     return await submitBatch(run, { change, removedIds }, losses);
   } catch (error) {
-    throw await undoAfterFailure(run, error, { labelledBefore, losses });
+    throw await undoAfterFailure(run, error, losses);
   }
 }

@@ -1,15 +1,15 @@
-// Connects the pure planner to a destination, for `deploy`, `diff`, `--watch` and `up`.
+// Connects the pure planner to a destination.
 import { identifyImages } from '../builds/images.ts';
 import type { OperationContext } from '../context.ts';
 import { mapApps } from '../definitions/definition.ts';
 import { labelShellValues } from '../definitions/masked-values.ts';
 import type { RenderedDefinitions } from '../definitions/render.ts';
-import { openMarks } from '../planner/marks.ts';
+import type { DesiredFiles } from '../loading/load.ts';
 import { planFile } from '../planner/plan.ts';
 import type { AppPlan, Policy, RunningState } from '../planner/types.ts';
 import type { Destination } from '../targets/destination.ts';
-import { recordAliases } from '../versions/stored-aliases.ts';
-import { type DesiredFiles, findBrokenApps, readRunningState } from './internal/read-running.ts';
+import { findBrokenApps, readRunningState } from './internal/read-running.ts';
+import type { Save } from './types.ts';
 
 export interface PlannedFiles {
   /** The files as they are to be sent. */
@@ -23,10 +23,8 @@ export async function planFiles(
   context: OperationContext,
   destination: Destination,
   desired: DesiredFiles,
-  commandPolicy: Pick<
-    Policy,
-    'ignoresEditsOf' | 'protectedIds' | 'deployedInputs' | 'unlabelledFiles' | 'liveVersions'
-  > = {},
+  commandPolicy: Pick<Policy, 'protectedIds' | 'deployedInputs' | 'liveVersions'> = {},
+  save?: Save,
 ): Promise<PlannedFiles> {
   const isTarget = destination.cluster === undefined;
   const rebuiltImages = desired.images.filter(({ isRebuilt }) => isRebuilt).map(({ name }) => name);
@@ -34,7 +32,7 @@ export async function planFiles(
     context.progress.warn(
       `agents that already have ${rebuiltImages.join(', ')} keep the old one, unless the app sets forcePullImage`,
     );
-  const running = await readRunningState(context, destination, desired);
+  const running = await readRunningState(context, destination, desired, save);
   const images = identifyImages(desired.images, !isTarget);
   const policy = { ...commandPolicy, now: new Date(), recordsCommitsInLabels: isTarget };
   const files = desired.definitions.map((file) =>
@@ -47,7 +45,7 @@ export async function planFiles(
   const keptIds = draft.flatMap(({ plans }) => plans).flatMap((plan) => (plan.keepsOutsideChange ? plan.id : []));
   const brokenIds = await findBrokenApps(
     destination,
-    keptIds.filter((id) => desired.savedIds?.includes(id)),
+    keptIds.filter((id) => save?.ownerIds.includes(id)),
   );
   const planned = brokenIds.length > 0 ? planAll(brokenIds) : draft;
   return {
@@ -55,15 +53,4 @@ export async function planFiles(
     plans: planned.flatMap(({ plans }) => plans),
     running,
   };
-}
-
-/** Records in the cluster's folder what the labels of kept and scaled apps won't say. */
-export async function recordPlans(
-  context: OperationContext,
-  destination: Destination,
-  plans: readonly AppPlan[],
-): Promise<void> {
-  const keptCode = plans.flatMap((plan) => plan.keptCode ?? []);
-  await recordAliases(context, destination, keptCode);
-  await openMarks(context, destination).recordStartedFiles(plans);
 }

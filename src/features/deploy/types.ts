@@ -6,11 +6,9 @@ import type { Batch } from '../definitions/deployment-order.ts';
 import type { LocalSettings } from '../definitions/local-settings.ts';
 import type { RenderedDefinitions } from '../definitions/render.ts';
 import type { JobWatch } from '../jobs/job-watch.ts';
-import type { LoadedDefinitions } from '../loading/load.ts';
+import type { DesiredFiles } from '../loading/load.ts';
 import type { ReadOptions } from '../loading/read.ts';
 import type { SelectionRequest } from '../loading/selection.ts';
-import type { GitReader } from '../outdated/types.ts';
-import type { LabelOwner } from '../planner/marks.ts';
 import type { Action, Policy } from '../planner/types.ts';
 import type { Finding } from '../preflight/types.ts';
 import type { MarathonChange } from '../rollout/change.ts';
@@ -26,7 +24,7 @@ export interface PlannedChange extends AppChange {
 }
 
 /** What `deploy` will do, and `diff` shows. */
-export interface PlannedDeployment extends Pick<DeployRequest, 'owners' | 'protectedIds'> {
+export interface PlannedDeployment extends Pick<DeployRequest, 'protectedIds'> {
   definitions: RenderedDefinitions[];
   /** Values of secrets are hidden in these. */
   changes: PlannedChange[];
@@ -37,15 +35,31 @@ export interface PlannedDeployment extends Pick<DeployRequest, 'owners' | 'prote
   losses: DataLoss[];
   images: BuiltImage[];
   findings: readonly Finding[];
-  /** Returns a folder's git state as it was read for the definitions. */
-  readGit?: GitReader;
+  /** The apps that stay as other commands have left them. */
+  keptIds: string[];
+  /** The apps whose tasks are replaced for a saved file. */
+  outdatedIds: string[];
   /** A target has no local settings. */
   local?: LocalSettings | undefined;
+}
+
+/** What `--watch` knows from the saved files, which git needn't show. */
+export interface Save {
+  /** The apps whose tasks run a saved file. */
+  outdatedIds: readonly string[];
+  /** The apps that the saved files belong to. */
+  ownerIds: readonly string[];
+  /** The apps whose files have been watched since they were deployed. */
+  watchedIds: ReadonlySet<string>;
 }
 
 export interface PlanOptions extends Pick<ReadOptions, 'paths' | 'forbiddenVariables' | 'isolation'> {
   image: ImageOptions;
   force?: boolean;
+  /** Whether the definitions are the `apps` of the cluster's configuration, whose catalog entries are added with them. */
+  isConfigured?: boolean;
+  /** Whether an app may refer to a secret that doesn't exist, since it is meant to fail. */
+  mayLackSecrets?: boolean | undefined;
   /** Whether the deployment will be waited for. Otherwise upstream agents delete the data of removed apps. */
   wait?: boolean | undefined;
   /** Narrows the definitions to some apps, and what they need. A target never has one. */
@@ -54,13 +68,10 @@ export interface PlanOptions extends Pick<ReadOptions, 'paths' | 'forbiddenVaria
   listProjectPaths?: () => Promise<string[]>;
   /** For --plain-secrets, the cluster whose secret values are written into the definitions in place of references. */
   plainSecretsOf?: string | undefined;
-  /** Files that have changed since the last deployment: apps that may run them are replaced. */
-  saved?: readonly string[];
-  /** The apps that those files belong to. */
-  savedIds?: readonly string[];
+  save?: Save;
   deployedInputs?: Policy['deployedInputs'];
   /** Is called after the builds, and returns the apps that `--watch` will send with live folders. */
-  findLiveVersions?(loaded: LoadedDefinitions): Promise<Policy['liveVersions']>;
+  findLiveVersions?(loaded: DesiredFiles): Promise<Policy['liveVersions']>;
   /** The apps that earlier saves of `--watch` have changed. Their warnings stay in full, and `--watch` omits repeats. */
   earlierChangedIds?: Iterable<string> | undefined;
   /** The arguments with which `diff` checks the same definitions. */
@@ -69,33 +80,26 @@ export interface PlanOptions extends Pick<ReadOptions, 'paths' | 'forbiddenVaria
 
 export type DefinitionFiles = readonly Pick<
   Definitions,
-  'apps' | 'groups' | 'enclosingGroups' | 'shellValues' | 'patchedFields'
+  'apps' | 'groups' | 'enclosingGroups' | 'shellValues' | 'patchedFields' | 'sources'
 >[];
 
 /** What is to be deployed. */
 export interface DeployRequest {
   definitions: DefinitionFiles;
-  /** What the plan says that sending them does. The library has no plan, since it sends what it is given. */
+  /** What the plan says that sending them does. */
   changes?: readonly PlannedChange[];
-  /** The commands whose rules the apps follow from now on. The default is `deploy`. */
-  owners?: ReadonlyMap<string, LabelOwner>;
   /** The apps and groups that are added to a group's definition if that would remove them. */
   protectedIds?: readonly string[];
-  /** The settings with the jobs of `prepare`. Without them, none runs. */
+  /** The settings with `parallel` and the jobs of `prepare`. A target has none. */
   local?: LocalSettings | undefined;
   /** The apps whose jobs run even if they aren't due. */
   forcedJobs?: ReadonlySet<string> | undefined;
-  /** The apps that stay as they run, whatever the definitions say. */
+  /** The apps that stay as they run, whatever the definitions say. Only their due jobs run. */
   keptIds?: readonly string[];
-  /** The apps and pods that are stopped after their jobs, so that they get new tasks even from the same definitions. */
+  /** The apps and pods that are stopped after their jobs, so that their new tasks needn't run beside the old ones. */
   restartedIds?: readonly string[];
   /** Precedes the apps' names in the titles of the steps. */
   titlePrefix?: string;
-  /** It is present if the definitions are a configuration's `apps`, which `up` and temporary clusters deploy. */
-  project?: {
-    /** The setting `parallel`: whether deployments that don't depend on each other run at once. */
-    parallel: boolean | undefined;
-  };
 }
 
 export interface DefinitionsOptions extends DeployOptions {

@@ -144,7 +144,8 @@ async function waitForReturn(context: OperationContext, { marathon, cluster }: C
       maxDelayMs: 100,
       retryable: (error) => error === stillIntercepted,
     });
-    await waitForApps({ ...context, signal: new AbortController().signal }, { ...cluster, seconds: 0, awaitedApp: id });
+    const started = { ...cluster, seconds: 0, awaitedApp: id, isRequired: () => false };
+    await waitForApps({ ...context, signal: new AbortController().signal }, started);
     context.progress.note(`${id} is no longer intercepted`);
   } catch {
     context.progress.warn(adaptCommands`${id} is not back yet; see \`devcluster apps\`.`);

@@ -5,19 +5,22 @@ import { valueOr } from '#support/errors';
 import { type FileStates, guessJobOutput, listChangedFiles } from './internal/job-written-files.ts';
 
 export interface JobWatch {
+  /** Is told of each success, with the last line of the jobs' output. */
+  reportSuccess(app: string, lastLine: string | undefined): void;
   /** Is told the files of a project's folder before and after a successful run of an app's jobs. */
   recordRun(app: string, run: { folder: string; before: FileStates; after: FileStates }): void;
   /** Whether files have changed since the app's latest run began, and all of them are the output of some job. */
   hasOnlyOutputChanged(app: string, folder: string, present: FileStates): boolean;
 }
 
-/** @param warn isn't that of a deployment, whose messages are dropped once the job's output replaces it */
-export function createJobWatch(warn: (text: string) => void): JobWatch {
+/** The two functions aren't those of a deployment, whose messages are dropped once the job's output replaces it. */
+export function createJobWatch(warn: (text: string) => void, reportSuccess: JobWatch['reportSuccess']): JobWatch {
   const histories = new Map<string, { before: FileStates; changes: string[][] }>();
   /** The times at which jobs have left their output. A later save changes the time, even with the same content. */
   const outputTimes = new Map<string, number | undefined>();
   const readTime = (file: string) => valueOr(() => lstatSync(file).mtimeMs, undefined);
   return {
+    reportSuccess,
     recordRun(app, { folder, before, after }) {
       const changes = [...(histories.get(app)?.changes.slice(-2) ?? []), listChangedFiles(before, after)];
       histories.set(app, { before, changes });

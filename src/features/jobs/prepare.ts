@@ -68,13 +68,13 @@ export async function prepareApps(
       const filesBefore = await inputs.readFiles();
       const state = await inputs.readState(await inputs.fetchData(), filesBefore);
       await record.recordStart();
-      for (const [i, job] of jobs.entries())
-        await runPrepareJob(context, destination, job, {
-          ...options,
-          title: [commands[i]].flat().join(' '),
-          commandSeconds,
-          step,
-        });
+      let lastLine: string | undefined;
+      for (const [i, job] of jobs.entries()) {
+        const title = [commands[i]].flat().join(' ');
+        lastLine =
+          (await runPrepareJob(context, destination, job, { ...options, title, commandSeconds, step })) ?? lastLine;
+      }
+      jobWatch?.reportSuccess(id, lastLine);
       const after = filesBefore && (await inputs.readFiles());
       const finalState = after ? inputs.addOutput(state, filesBefore, after) : state;
       await record.recordSuccess(commands, finalState);
@@ -111,7 +111,8 @@ function* iterateAppJobs(
     );
     const { startsInFolder } = jobs[0]!;
     const isKept = keptIds?.includes(id) === true;
-    const inputs = createInputs(context, destination, { definition, batch, folder, startsInFolder, isKept });
+    const app = { definition, batch, folder, startsInFolder, isKept, commands: commands.map(toCommand) };
+    const inputs = createInputs(context, destination, app);
     yield { id, items, commands, jobs, inputs, record: openPrepareRecord(context, destination, id) };
   }
 }

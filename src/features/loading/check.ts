@@ -25,6 +25,7 @@ import { assertNoStrictViolations } from './strict.ts';
 
 interface CheckOptions {
   force?: boolean;
+  mayLackSecrets?: boolean | undefined;
   /** All of the project's files, if the command has read them. */
   project?: readonly Definitions[] | undefined;
 }
@@ -39,14 +40,12 @@ export async function checkDefinitions(
   context: OperationContext,
   destination: Destination,
   definitions: readonly RenderedDefinitions[],
-  { force = false, project }: CheckOptions = {},
+  { project, ...options }: CheckOptions = {},
 ): Promise<Problems> {
   const { cluster } = destination;
   return withMaskedOutput(context, definitions, async (masked) => {
     const { findings, warnings } = await withProjectApps(masked, withSharedReadings(destination), project, (withApps) =>
-      checkWithPreflight(masked, withApps, definitions, () =>
-        assertDeployable(masked, withApps, definitions, { force }),
-      ),
+      checkWithPreflight(masked, withApps, definitions, () => assertDeployable(masked, withApps, definitions, options)),
     );
     const differences = cluster ? await describeLocalDifferences(cluster, definitions) : [];
     if (cluster?.record.worktreeOf) await warnOfSharedMounts(masked, cluster.record, definitions);
@@ -71,13 +70,13 @@ export async function assertDeployable(
   context: OperationContext,
   destination: Destination,
   definitions: readonly RenderedDefinitions[],
-  { force = false } = {},
+  { force = false, mayLackSecrets }: CheckOptions = {},
 ): Promise<void> {
   await validateDefinitions(destination.marathon, definitions, { force });
   if (destination.cluster) assertAgentsSupport(destination.cluster.plan, definitions);
   await assertMarathonCanLaunch(destination, definitions);
   await assertNoStrictViolations(destination, definitions);
-  await checkSecrets(context, destination, definitions);
+  if (!mayLackSecrets) await checkSecrets(context, destination, definitions);
 }
 
 /**

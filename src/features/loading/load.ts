@@ -1,5 +1,5 @@
 import { dirname, resolve } from 'node:path';
-import { DevclusterError, messageOf } from '#support/errors';
+import { DevclusterError } from '#support/errors';
 import type { ClusterConfig } from '../../config/types.ts';
 import {
   type BuiltImage,
@@ -16,6 +16,7 @@ import type { OperationContext } from '../context.ts';
 import { checkShape } from '../definitions/check-shape.ts';
 import { assertGroupsNotSplit } from '../definitions/cross-validate.ts';
 import { allApps, type Definitions, describeRedefinitions } from '../definitions/definition.ts';
+import type { LocalSettings } from '../definitions/local-settings.ts';
 import type { DefinitionFile } from '../definitions/parse.ts';
 import { type RenderedDefinitions, renderDefinitions } from '../definitions/render.ts';
 import type { ClusterValues } from './cluster-values.ts';
@@ -51,21 +52,22 @@ export interface LoadOptions extends ReadOptions {
   selection?: SelectionOptions | undefined;
 }
 
-export interface LoadedDefinitions {
+/** What the planner compares with what runs. */
+export interface DesiredFiles {
   definitions: RenderedDefinitions[];
   /** With a selection, all files of the project with all their apps, but without images and labels. */
   outlines?: RenderedDefinitions[] | undefined;
-  /** The definitions before they were rendered. */
-  templates: Definitions[];
   imageSet: ImageSet;
   images: BuiltImage[];
-  /** The folders in which git has failed, so that any of their files may have changed. */
-  unreadFolders: ReadonlySet<string>;
-  /**
-   * Renders the definitions again with other cluster values, without reading or building anything twice.
-   * @param shouldLabel is given a file's index
-   */
-  fillIn(cluster: ClusterValues, shouldLabel: (index: number) => boolean): Promise<RenderedDefinitions[]>;
+  /** The errors of the folders in which git has failed, so that any of their files may have changed. */
+  unreadFolders: ReadonlyMap<string, unknown>;
+}
+
+export interface LoadedDefinitions extends DesiredFiles {
+  /** The definitions before they were rendered. */
+  templates: Definitions[];
+  /** Renders the definitions again with other cluster values, without reading or building anything twice. */
+  fillIn(cluster: ClusterValues): Promise<RenderedDefinitions[]>;
 }
 
 /**
@@ -91,6 +93,18 @@ export async function loadDefinitions(context: OperationContext, given: LoadOpti
     );
     return { ...loaded, outlines, templates };
   });
+}
+
+/** Builds the images of a program's objects, which need no other step of `loadDefinitions`. */
+export async function buildObjects(
+  context: OperationContext,
+  objects: RenderedDefinitions,
+  local: LocalSettings,
+): Promise<DesiredFiles> {
+  const imageSet = createImageSet(context, { build: 'missing' }, local);
+  await withPreparedBuilds(imageSet, [objects], () => buildImages(imageSet));
+  const definitions = [useBuiltImages(imageSet, objects)];
+  return { definitions, imageSet, images: imageSet.images, unreadFolders: new Map() };
 }
 
 interface ReadFiles {
@@ -155,7 +169,7 @@ async function renderAndBuild(
 ): Promise<Omit<LoadedDefinitions, 'templates'>> {
   const { isolation } = options;
   const renderer = createRenderer(imageSet, files, options);
-  const render = () => renderer.fillIn(options.cluster, () => options.withLabels === true);
+  const render = () => renderer.fillIn(options.cluster);
   const definitions = await render();
   isolation?.onRendered(definitions, imageSet);
   for (const { source } of options.lenient ? [] : definitions.filter(({ groups }) => groups.length > 0))
@@ -212,30 +226,27 @@ async function checkPlaceholders(
 function createRenderer(
   imageSet: ImageSet,
   files: readonly DefinitionFile[],
-  { image, plainSecret, local, isolation }: LoadOptions,
+  { image, plainSecret, local, isolation, withLabels }: LoadOptions,
 ): Pick<LoadedDefinitions, 'fillIn' | 'unreadFolders'> {
   const { context, git } = imageSet;
-  const unreadFolders = new Set<string>();
-  const readSource = (folder: string) =>
-    git(folder).catch((error: unknown) => {
-      if (isUnversioned(error, folder) || unreadFolders.has(folder)) return undefined;
-      unreadFolders.add(folder);
-      context.progress.warn(
-        `${messageOf(error)}\nFiles can't be compared, so apps that run from ${folder} count as changed.`,
-      );
+  const unreadFolders = new Map<string, unknown>();
+  const readGitInfo = async (folder: string) => {
+    if (!withLabels) return undefined;
+    return git(folder).catch((error: unknown) => {
+      if (!isUnversioned(error, folder)) unreadFolders.set(folder, error);
       return undefined;
     });
+  };
   const lazy = {
     git: (file: string) => git(dirname(file)).then(({ readFiles, untracked, ...values }) => values),
     image: async (file: string) =>
       typeof image === 'function' ? image(file) : nameImageOfFile(imageSet, resolve(context.cwd, file)),
   };
   const now = new Date();
-  const fillIn: LoadedDefinitions['fillIn'] = (cluster, shouldLabel) =>
-    mapFiles(isolation, files, async (file, i) => {
-      const source = shouldLabel(i) ? readSource : async () => undefined;
+  const fillIn: LoadedDefinitions['fillIn'] = (cluster) =>
+    mapFiles(isolation, files, async (file) => {
       const values = { cluster, env: context.env };
-      const sources = { lazy, now, plainSecret, readGitInfo: source, values, isLocal: local !== undefined };
+      const sources = { lazy, now, plainSecret, readGitInfo, values, isLocal: local !== undefined };
       return useBuiltImages(imageSet, await renderDefinitions(file, sources));
     });
   return { fillIn, unreadFolders };

@@ -6,6 +6,8 @@ export interface SelectionRequest {
   ids: readonly string[];
   /** Files and folders that are named beside the ids, and deployed as a whole. */
   files?: readonly string[];
+  /** Whether the ids are taken as they are: those that the project lacks are ignored, and nothing that they need is added. */
+  isExact?: boolean;
   /** Is given what is selected and why, before anything is built. */
   report(selection: Selection): void;
 }

@@ -7,20 +7,9 @@ import { replaceImage } from '../definitions/definition.ts';
 import { imagesOf, type WorkloadDefinition } from '../definitions/shape.ts';
 import type { DesiredApp } from './types.ts';
 
-/** These inputs equal no others. An app has them from the start of its deployment until that has succeeded. */
-export const unfinishedInputs = '[]';
-
-/** Identifies the files of a labelled app. The files' label leaves out the definition's file, which may also define other apps. */
-export function identifySources({ labels }: WorkloadDefinition): string | undefined {
-  return labels?.[sourceLabels.files] ?? labels?.[sourceLabels.commit];
-}
-
 /** The result changes with the rendered definition, the images' contents, the sources and the live folders. It may contain secrets. */
-export function identifyInputs(
-  { definition, images, runsFromFolder }: DesiredApp,
-  sources = identifySources(definition),
-  liveId?: string,
-): string {
+export function identifyInputs({ definition, images, runsFromFolder }: DesiredApp, liveId?: string): string {
+  const sources = definition.labels?.[sourceLabels.files] ?? definition.labels?.[sourceLabels.commit];
   const inputs = [withoutProvenance(definition, [...(images?.keys() ?? [])]), runsFromFolder && sources];
   return JSON.stringify(liveId === undefined ? inputs : [...inputs, liveId]);
 }
@@ -28,11 +17,6 @@ export function identifyInputs(
 /** Returns the definition in the result of `identifyInputs`. Unlike a plan's definition, it has nothing of what runs. */
 export function readInputDefinition(inputs: string): WorkloadDefinition {
   return (JSON.parse(inputs) as [WorkloadDefinition])[0];
-}
-
-/** Whether the result of `identifyInputs` has these sources. */
-export function hasInputSources(inputs: string, sources: string): boolean {
-  return (JSON.parse(inputs) as unknown[])[1] === sources;
 }
 
 /** Drops the labels and the tags of built images, which a save of any file may change. The images' contents stay. */

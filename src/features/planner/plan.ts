@@ -36,7 +36,7 @@ import { imagesOf, namesNoPort, type WorkloadDefinition, type WorkloadFields } f
 import { compareApp, type Difference, differencesOf } from '../versions/differences.ts';
 import { keepStoredForms } from '../versions/equivalent-values.ts';
 import { toStoredForm } from './dropped-fields.ts';
-import { hasInputSources, identifyInputs, unfinishedInputs } from './inputs.ts';
+import { identifyInputs } from './inputs.ts';
 import type { Action, AppPlan, DesiredApp, Observation, Policy, RunningState } from './types.ts';
 
 /** Plans the apps and pods of a file, and the removals by its groups. @returns also the file as it is to be sent */
@@ -85,7 +85,14 @@ interface Comparison extends DesiredApp {
 type SentPlan = AppPlan & { definition: WorkloadDefinition };
 
 /** These show new code or values that an app's inputs may miss. */
-const signsOfNewCode: readonly Observation[] = ['fileSaved', 'folderUnreadable', 'imageReplaced', 'secretChanged'];
+const signsOfNewCode: readonly Observation[] = [
+  'fileSaved',
+  'folderUnreadable',
+  'folderUnversioned',
+  'imageReplaced',
+  'otherFilesStarted',
+  'secretChanged',
+];
 
 /** An app is compared without its live fields, so that gaining or losing them alone makes none of its jobs due. */
 export function planApp(desired: DesiredApp, running: RunningState, policy: Policy): SentPlan {
@@ -111,15 +118,14 @@ function planWithInputs(desired: DesiredApp, running: RunningState, policy: Poli
   const plan = planDifferences(desired, running, policy);
   if (!policy.deployedInputs) return plan;
   const { id, definition, change } = plan;
-  const files = policy.unlabelledFiles?.get(id);
-  const inputs = identifyInputs(desired, files, policy.liveVersions?.get(id)?.id);
+  const inputs = identifyInputs(desired, policy.liveVersions?.get(id)?.id);
   const hasNewCode = signsOfNewCode.some((sign) => running.observations?.[sign]?.includes(id));
   const current = running.apps.get(id);
   const mayStay = inputs === policy.deployedInputs.get(id) && !policy.brokenIds?.includes(id);
   if (!current || change === 'none' || !mayStay) return { ...plan, inputs };
   if (hasNewCode) {
-    // Saving a source without changing it asks for a restart, which undoes no `scale` or `stop`.
-    const hasSameFiles = (files ?? desired.definition.labels?.[sourceLabels.files]) !== undefined;
+    // If the files are known to be the same, the app is only restarted, which undoes no `scale` or `stop`.
+    const hasSameFiles = desired.definition.labels?.[sourceLabels.files] !== undefined;
     if (!hasSameFiles || readInstanceCount(current) === readInstanceCount(definition)) return { ...plan, inputs };
     const scaled = withInstances(desired.definition, readInstanceCount(current));
     return { ...planDifferences({ ...desired, definition: scaled }, running, policy), inputs };
@@ -154,14 +160,14 @@ interface Reason {
 
 /** Lists why an app needs new tasks. */
 function listReasons(comparison: Comparison): Reason[] {
-  const { id, runsFromFolder, policy, isObserved } = comparison;
+  const { runsFromFolder, policy, isObserved } = comparison;
   const reasons = [
     ...(policy.restarts ? [{ text: 'it is restarted' }] : []),
     ...listFieldReasons(comparison),
     ...listImageReasons(comparison),
     ...(isObserved('secretChanged') ? [{ text: 'one of its secrets has changed', isHidden: true }] : []),
-    ...(runsFromFolder && !policy.ignoresEditsOf?.includes(id) ? listFileReasons(comparison) : []),
-    ...listUnlabelledReasons(comparison),
+    ...(isObserved('fileSaved') ? [{ text: 'one of its files was saved', isHidden: true }] : []),
+    ...(runsFromFolder && !isObserved('fileSaved') ? listFileReasons(comparison) : []),
   ];
   return reasons.length > 0 || comparison.fieldChanges.length === 0 ? reasons : listScalingObstacles(comparison);
 }
@@ -184,24 +190,13 @@ function listImageReasons({ keptDefinition, images, isObserved }: Comparison): R
 
 function listFileReasons({ current, definition, isObserved }: Comparison): Reason[] {
   if (isObserved('folderUnreadable')) return [{ text: "git can't compare its files", isHidden: true }];
-  if (isObserved('fileSaved')) return [{ text: 'one of its files was saved', isHidden: true }];
+  if (isObserved('folderUnversioned')) return [{ text: 'it runs from a folder outside git', isHidden: true }];
   if (!hasSameSource(current, definition)) {
     // The commit's label misses what git overlooks, such as a file's mode.
     const isHidden = commitOf(current) === commitOf(definition);
     return [{ text: 'the folder that it runs from has changed', isHidden }];
   }
-  if (isObserved('otherFilesStarted')) return [{ text: 'a task has started from other files', isHidden: true }];
-  if (isObserved('commitUndone')) return [{ text: 'it may run the files of an undone version', isHidden: true }];
-  return [];
-}
-
-/** Without source labels, only the inputs of an app's last deployment say which files its tasks have started from. */
-function listUnlabelledReasons({ id, policy: { unlabelledFiles, deployedInputs } }: Comparison): Reason[] {
-  const inputs = deployedInputs?.get(id);
-  if (!unlabelledFiles || !inputs) return [];
-  if (inputs === unfinishedInputs) return [{ text: 'its last deployment has failed' }];
-  const files = unlabelledFiles.get(id);
-  return files && !hasInputSources(inputs, files) ? [{ text: 'the folder that it runs from has changed' }] : [];
+  return isObserved('otherFilesStarted') ? [{ text: 'a task has started from other files', isHidden: true }] : [];
 }
 
 /** Lists why an app can't keep its tasks, although its changed fields would allow that. */
@@ -220,10 +215,10 @@ function listScalingObstacles(comparison: Comparison): Reason[] {
   return [];
 }
 
-function planReplacement({ id, current, definition, differences, policy }: Comparison, reasons: Reason[]): SentPlan {
+function planReplacement(comparison: Comparison, reasons: Reason[]): SentPlan {
+  const { id, current, definition, differences, policy, isObserved } = comparison;
   const texts = [...new Set(reasons.map(({ text }) => text))];
   const action = { ...createAction('replace', current, definition), reasons: texts };
-  if (policy.unlabelledFiles) return { id, change: 'update', differences, action, definition };
   if (!reasons.some(({ isHidden }) => isHidden)) {
     // Pods have no route for a restart, and the upstream Marathon keeps their instances unless a difference replaces them.
     const needsLabel = isPod(current) && (policy.restarts || !differences.some(replacesTasks));
@@ -232,17 +227,17 @@ function planReplacement({ id, current, definition, differences, policy }: Compa
   }
   const time: Difference = { path: `labels.${sourceLabels.time}`, kind: 'added', after: policy.now.toISOString() };
   const relabelled = forceNewTasks(definition, policy.now);
-  return { id, change: 'update', differences: [...differences, time], action, definition: relabelled };
+  const plan: SentPlan = { id, change: 'update', differences: [...differences, time], action, definition: relabelled };
+  return isObserved('fileSaved') ? { ...plan, isForSave: true } : plan;
 }
 
 function planSameTasks(comparison: Comparison): SentPlan {
-  const { id, current, definition, fieldChanges, runsFromFolder, isObserved } = comparison;
+  const { id, current, definition, fieldChanges, isObserved } = comparison;
   const [before, after] = [readInstanceCount(current), readInstanceCount(definition)];
   // The deployment restarts a cancelled upgrade at its end, so the definition needn't change for that.
   const action = isObserved('upgradeCancelled')
     ? { ...createAction('replace', current, definition), reasons: ['its last upgrade was cancelled'] }
     : createAction(before === after ? 'keep' : 'scale', current, definition);
-  const hasOtherFiles = runsFromFolder && (isObserved('folderUnreadable') || !hasSameSource(current, definition));
   const keptCode = {
     app: id,
     running: readCodeVersion(current),
@@ -250,15 +245,13 @@ function planSameTasks(comparison: Comparison): SentPlan {
     instances: after,
     scaledVersion: before === after ? undefined : current.version,
   };
-  const startsTasks = after > before || action.kind === 'replace';
   return {
     id,
     change: fieldChanges.length > 0 ? 'update' : 'none',
     differences: fieldChanges,
     action,
     definition: comparison.keptDefinition,
-    ...(!hasOtherFiles && { keptCode }),
-    ...(runsFromFolder && startsTasks && { startedFiles: hasOtherFiles ? 'other' : 'labelled' }),
+    keptCode,
   };
 }
 

@@ -27,7 +27,7 @@ export type Observation =
   | 'fileSaved'
   | 'secretChanged'
   | 'folderUnreadable'
-  | 'commitUndone'
+  | 'folderUnversioned'
   | 'otherFilesStarted'
   | 'definitionCommitted'
   | 'upgradeCancelled';
@@ -43,18 +43,14 @@ export interface RunningState {
   observations?: Partial<Record<Observation, readonly string[]>>;
 }
 
-/** All that commands differ in. */
+/** What a plan depends on, besides the definitions and what runs. */
 export interface Policy {
   now: Date;
-  /** The apps whose tasks stay although their folder's files have changed, as in `up` and `scale`. */
-  ignoresEditsOf?: readonly string[];
-  /** What `--watch` or a test run has deployed its sound apps from. While that is the same, an app stays as other commands have left it. */
-  deployedInputs?: ReadonlyMap<string, string> | undefined;
   /**
-   * It is set in a test runner's watch mode, where tests must see no added label. It identifies the files of each app that
-   * runs from a folder, and the caller has to stop the apps that are replaced.
+   * What the sound apps were last deployed from, if the plan only follows the edits since then, as under `--watch`. While
+   * that is the same, an app stays as other commands have left it.
    */
-  unlabelledFiles?: ReadonlyMap<string, string> | undefined;
+  deployedInputs?: ReadonlyMap<string, string> | undefined;
   /** The broken apps of which a file was saved. They get their definitions even if their inputs are the same. */
   brokenIds?: readonly string[];
   /** The apps that `--watch` sends with live folders. Their definitions and plans lack those; see definitions/live-fields.ts. */
@@ -90,6 +86,6 @@ export interface AppPlan extends AppChange {
   keepsOutsideChange?: true;
   /** It is set if the app keeps its labels, which therefore don't name the desired code. */
   keptCode?: KeptCode;
-  /** It is set if tasks start under the running labels, and says whether they get the files that those describe. */
-  startedFiles?: 'labelled' | 'other';
+  /** It is set if the tasks are replaced for a saved file, which outdates a deployment that is under way too. */
+  isForSave?: true;
 }

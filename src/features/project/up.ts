@@ -5,6 +5,7 @@
 
 import { dirname } from 'node:path';
 import { appComponents, componentTable } from '#protocols/devcluster/components';
+import { isIdInGroup } from '#protocols/marathon/definition/path-id';
 import { DevclusterError } from '#support/errors';
 import { publishIgnoredError } from '#support/ignored-errors';
 import { trace } from '#support/logging/trace';
@@ -20,10 +21,11 @@ import type { LoadedConfig } from '../../config/load.ts';
 import type { ClusterConfig } from '../../config/types.ts';
 import { componentsIn } from '../../topology/services.ts';
 import type { OperationContext } from '../context.ts';
+import { allApps } from '../definitions/definition.ts';
 import { readListedApps } from '../deploy/listed-apps.ts';
 import { openHandover } from '../down/handover.ts';
 import { finishHandover, resumeAfterDown } from '../down/resume.ts';
-import type { GitReader } from '../outdated/types.ts';
+import { clusterValuesOf } from '../loading/cluster-values.ts';
 import { finishInterruptedCommand } from '../recovery/interrupted.ts';
 import { retryWhenUnlocked } from '../rollout/retry-when-unlocked.ts';
 import { type Deployed, type DeployOptions, runDeployment } from '../rollout/run-deployment.ts';
@@ -34,12 +36,16 @@ import { isSampleGroupInUse, planSampleRepair, renderSampleGroup } from './sampl
 
 export type BringUpOptions = UpOptions &
   Pick<DeployOptions, 'logsInstanceChanges'> &
-  Pick<ProjectOptions, 'labelledFile' | 'selection'> & {
+  Pick<ProjectOptions, 'selection'> & {
     /** A command that retries passes the same object again, so that the retry continues what the first attempt began. */
     firstAttempt?: { outcome?: UpResult['outcome'] } | undefined;
   };
 
-export type BringUpResult = UpResult & { deployed: Deployed[]; readGit?: GitReader | undefined };
+export interface BringUpResult extends UpResult {
+  deployed: Deployed[];
+  /** The project's apps and pods that it has brought up to date. */
+  plannedIds: string[];
+}
 
 /** What the steps share after `cluster/up.ts` has made the cluster ready. */
 interface DeployPhase {
@@ -48,6 +54,9 @@ interface DeployPhase {
   loaded: LoadedConfig;
   logsInstanceChanges: boolean;
   hasReachedSamples?: boolean;
+  plannedIds?: string[];
+  /** The project's apps and pods, also those that a selection leaves out. */
+  projectIds?: string[];
 }
 
 /**
@@ -57,14 +66,14 @@ interface DeployPhase {
  */
 export async function bringUp(
   context: OperationContext,
-  { logsInstanceChanges = false, labelledFile, selection, firstAttempt = {}, ...options }: BringUpOptions,
+  { logsInstanceChanges = false, selection, firstAttempt = {}, ...options }: BringUpOptions,
 ): Promise<BringUpResult> {
   const { loaded } = options;
   const clusterContext = createClusterContext(context);
   // Recorded settings only repair the nodes: this folder and this shell aren't the project's.
   const project = loaded.isRecorded
     ? undefined
-    : await loadConfiguredProject(context, clusterContext, loaded, { labelledFile, selection });
+    : await loadConfiguredProject(context, clusterContext, loaded, { selection });
   const started = await up(clusterContext, { ...options, findNeeds: project?.findNeeds });
   const isRetry = firstAttempt.outcome !== undefined;
   firstAttempt.outcome ??= started.outcome;
@@ -80,7 +89,7 @@ export async function bringUp(
     const deployed = await (options.wait ? deployWhenUnlocked : deploySamplesAndProject)(phase, project);
     const waitedSeconds = await waitForExistingApps(phase);
     context.signal.throwIfAborted();
-    return { ...cluster, seconds: cluster.seconds + waitedSeconds, deployed, readGit: project?.readGit };
+    return { ...cluster, seconds: cluster.seconds + waitedSeconds, deployed, plannedIds: phase.plannedIds ?? [] };
   } catch (error) {
     if (context.signal.aborted && !options.keepFailed) await undoInterruptedUp(phase);
     else await deferSamples(phase);
@@ -95,7 +104,7 @@ async function loadConfiguredProject(
   context: OperationContext,
   clusterContext: ClusterContext,
   loaded: LoadedConfig,
-  options: Pick<ProjectOptions, 'labelledFile' | 'selection'>,
+  options: Pick<ProjectOptions, 'selection'>,
 ): Promise<Project | undefined> {
   const { config, file } = loaded;
   if (config.apps.length + config.catalog.length === 0) return undefined;
@@ -140,11 +149,14 @@ async function deploySamplesAndProject(phase: DeployPhase, project: Project | un
     await warnOfOrphansWithoutProject(phase, destination);
     return ensureSamples(phase, destination);
   }
-  const { checkProject, deployCheckedProject } = await import('./project.ts');
-  const checked = await checkProject(context, destination, project);
+  const { deployProject, planProject } = await import('./deploy-project.ts');
+  const desired = await project.fillIn(clusterValuesOf(destination));
+  const planned = await planProject(context, destination, project, desired);
+  phase.plannedIds = planned.changes.map(({ id }) => id);
+  phase.projectIds = (desired.outlines ?? desired.definitions).flatMap(allApps).map(({ id }) => id);
   const samples = await ensureSamples(phase, destination);
   const options: DeployOptions = { ...configuredTimeout(loaded.config), logsInstanceChanges };
-  return [...samples, ...(await deployCheckedProject(context, destination, checked, options))];
+  return [...samples, ...(await deployProject(context, destination, project, planned, options))];
 }
 
 /** A configuration that lists nothing may have listed apps or entries before. */
@@ -216,13 +228,17 @@ function sampleOptions(config: ClusterConfig): DeployOptions {
 }
 
 /**
- * Waits until the apps of a repaired or changed cluster run again.
+ * Waits until the apps of a repaired or changed cluster run again. Only the project's own apps can fail the command, since
+ * it couldn't mend the others.
  * @returns the seconds that it has waited
  */
-async function waitForExistingApps({ context, cluster, loaded }: DeployPhase): Promise<number> {
+async function waitForExistingApps({ context, cluster, loaded, projectIds = [] }: DeployPhase): Promise<number> {
   if (cluster.existing === 'nothing' || cluster.outcome === 'unchanged') return 0;
   const { waitForApps } = await import('../rollout/wait-for-apps.ts');
-  return waitForApps(context, cluster, loaded.givenTimeout);
+  const listed = loaded.isRecorded ? Object.values(await readListedApps(context, cluster.record.name)) : [];
+  const roots = [...projectIds, ...listed.flatMap(Object.keys)];
+  const isRequired = (id: string) => roots.some((root) => isIdInGroup(id, root));
+  return waitForApps(context, { ...cluster, isRequired }, loaded.givenTimeout);
 }
 
 /** The clean-up gets a new signal, because the command's signal is aborted already. */

@@ -10,7 +10,7 @@ import { fallBackTo } from '#support/ignored-errors';
 import { runStep } from '#support/steps/run-steps';
 import { listAgents } from '../../cluster/data/agents/choose.ts';
 import { isStillStopped, type Journal } from '../../cluster/state/snapshot-journal.ts';
-import { recordRelaunchedTasks } from '../planner/relaunched-tasks.ts';
+import { recordBaselines } from '../outdated/find.ts';
 import { type ChangeRequest, emptyChange } from '../rollout/change.ts';
 import { runDeployment } from '../rollout/run-deployment.ts';
 import { asInterim, planScaling } from '../rollout/scaling.ts';
@@ -176,7 +176,7 @@ export async function waitUntilRunning(session: Session, apps: readonly string[]
     await assertVolumesAreReachable(session, apps);
     throw error;
   });
-  await recordRelaunchedTasks(context, destination);
+  await recordBaselines(context, destination.cluster);
 }
 
 /** An instance can only start on the node of its volumes, so waiting doesn't help while that node is down. */

@@ -11,27 +11,23 @@ import type { ChangeContent } from './change-types.ts';
 /** Only an app has fields that can be set one by one. */
 export type Edit = { instances: number } | { fields: Record<string, unknown> } | 'restart';
 
-/** The folder that an app runs from, as it is now. */
-export interface EditedFolder extends SourceFolder {
-  hasStartedOtherFiles: boolean;
-}
-
 export interface PlannedEdit {
   plan: AppPlan;
   /** It is undefined if nothing may be sent, since the embedded Marathon restarts a pod that is put unchanged. */
   request: Extract<ChangeContent, { kind: 'putPod' | 'patchApp' | 'restartApp' }> | undefined;
 }
 
-export function planEdit(current: StoredVersion, edit: Edit, now: Date, folder?: EditedFolder): PlannedEdit {
+/** @param folder the folder that the app runs from, as it is now; its edits are no reason to replace the tasks */
+export function planEdit(current: StoredVersion, edit: Edit, now: Date, folder?: SourceFolder): PlannedEdit {
   const { id } = current;
   const fields = listEditedFields(current, edit);
   const edited = { ...toAppDefinition(current), ...fields };
-  const hasOutdatedLabels = folder?.git && (folder.hasStartedOtherFiles || !hasFilesOf(folder, current));
+  const hasOutdatedLabels = folder?.git && !hasFilesOf(folder, current);
   const newLabels = hasOutdatedLabels && { labels: labelsFor({ ...current, ...fields }, folder, now) };
   const plan = planApp(
-    { id, definition: { ...edited, ...newLabels }, runsFromFolder: folder !== undefined },
-    { apps: new Map([[id, current as AppInfo]]), observations: { folderUnreadable: folder?.git ? [] : [id] } },
-    { now, ignoresEditsOf: [id], restarts: edit === 'restart' },
+    { id, definition: { ...edited, ...newLabels }, runsFromFolder: false },
+    { apps: new Map([[id, current as AppInfo]]) },
+    { now, restarts: edit === 'restart' },
   );
   const { kind } = plan.action;
   if (isPod(current)) return { plan, request: kind === 'keep' ? undefined : { kind: 'putPod', pod: plan.definition } };

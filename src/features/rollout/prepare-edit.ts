@@ -1,7 +1,6 @@
-// Connects edit.ts to the app's folder and to the cluster's marks.
+// Connects edit.ts to the app's folder.
 import { commitOf } from '../builds/code-version.ts';
 import type { OperationContext } from '../context.ts';
-import { openMarks } from '../planner/marks.ts';
 import type { Action } from '../planner/types.ts';
 import { warnOfStallingEdit } from '../preflight/stalling-edits.ts';
 import type { Destination } from '../targets/destination.ts';
@@ -11,22 +10,19 @@ import { recordCopy } from '../versions/stored-aliases.ts';
 import { type ChangeRequest, emptyChange } from './change.ts';
 import { type Edit, listEditedFields, planEdit } from './edit.ts';
 
-/** Plans an edit, warns if it can stall, and records what the app's labels won't say about its new tasks and its commit. */
+/** Plans an edit, warns if it can stall, and records what the app's labels won't say about its commit. */
 export async function prepareEdit(
   context: OperationContext,
   destination: Destination,
   current: StoredVersion,
   edit: Edit,
 ): Promise<{ action: Action; change: ChangeRequest }> {
-  const marks = openMarks(context, destination);
   const edited = { ...current, ...listEditedFields(current, edit) };
-  const source = commitOf(edited) === undefined ? undefined : await findSourceFolder(edited);
-  const folder = source && { ...source, hasStartedOtherFiles: await marks.hasStartedOtherFiles(current) };
+  const folder = commitOf(edited) === undefined ? undefined : await findSourceFolder(edited);
   const { plan, request = emptyChange } = planEdit(current, edit, new Date(), folder);
   // Marathon ignores a patch's fields that are null.
   const next = { ...current, ...Object.fromEntries(Object.entries(edited).filter(([, value]) => value !== null)) };
   await warnOfStallingEdit(context, destination.marathon, { kind: plan.action.kind, current, next });
-  await marks.recordStartedFiles([plan]);
   const { before, after: instances } = plan.action.instances;
   if (instances !== before) await recordCopy(context, destination, { current, origin: current, instances });
   return { action: plan.action, change: request };

@@ -5,6 +5,8 @@ import type { AppInfo } from '#protocols/marathon/types';
 import { isPodStatus } from '#protocols/marathon/workload';
 import { graceMs, withDeadline } from '#support/async/deadline';
 import { sleep } from '#support/async/retry';
+import { adaptCommands } from '#support/command-lines';
+import { DevclusterError } from '#support/errors';
 import { fallBackTo } from '#support/ignored-errors';
 import { runStep, type StepHandle } from '#support/steps/run-steps';
 import { readCpuContention } from '#support/time/cpu-contention';
@@ -20,7 +22,7 @@ import { type Diagnosis, diagnoseApps } from '../diagnosis/diagnose.ts';
 import { fetchMarathonState } from '../diagnosis/fetch.ts';
 import { addObservations, withoutEarlyRemedies } from '../diagnosis/inspect.ts';
 import { formatReason } from '../diagnosis/text.ts';
-import { recordRelaunchedTasks } from '../planner/relaunched-tasks.ts';
+import { recordBaselines } from '../outdated/find.ts';
 import { type ClusterDestination, createClusterDestination } from '../targets/destination.ts';
 
 /** An app or pod that lacks instances. */
@@ -38,6 +40,8 @@ interface StartedCluster extends OpenCluster {
   stopSeconds?: number;
   /** The id of the only app to wait for; by default, all are awaited. */
   awaitedApp?: string;
+  /** Whether it is an error if this app doesn't come back, as it is by default. Any other app gets a warning. */
+  isRequired?(id: string): boolean;
 }
 
 const pollMs = 100;
@@ -50,10 +54,10 @@ const retriedChecks = 3;
 const maxUnhealthyMs = 15_000;
 
 /**
- * Waits until the apps and pods of a cluster run again after nodes were started, and warns about those that don't.
+ * Waits until the apps and pods of a cluster run again after nodes were started.
  * @param timeoutSeconds by default the configured one, which is longer on a busy machine
  * @returns the seconds that it has waited
- * @throws the signal's reason
+ * @throws DevclusterError deployment / APPS_NOT_BACK, or the signal's reason
  */
 export async function waitForApps(
   context: OperationContext,
@@ -64,19 +68,24 @@ export async function waitForApps(
   const startedAt = performance.now();
   const usedSeconds = cluster.seconds - (cluster.stopSeconds ?? 0);
   const missing = await pollApps(context, cluster, startedAt + (timeoutSeconds - usedSeconds) * 1000);
-  await recordRelaunchedTasks(context, createClusterDestination(context, cluster));
+  await recordBaselines(context, cluster);
   const diagnoses = await inspectFailingTasks(
     context,
     cluster,
     missing.flatMap(({ diagnosis }) => diagnosis ?? []),
   );
-  for (const { id } of missing) {
+  const describe = (id: string) => {
     const diagnosis = diagnoses.find(({ app }) => app === id);
-    context.progress.warn(
-      `${id} is not back: ${diagnosis ? formatReason(diagnosis) : 'its tasks have not started again yet'}`,
-    );
-  }
-  return (performance.now() - startedAt) / 1000;
+    return `${id} is not back: ${diagnosis ? formatReason(diagnosis) : 'its tasks have not started again yet'}`;
+  };
+  const ids = missing.map(({ id }) => id);
+  const apps = ids.filter((id) => cluster.isRequired?.(id) ?? true);
+  for (const id of ids) if (!apps.includes(id)) context.progress.warn(describe(id));
+  if (apps.length === 0) return (performance.now() - startedAt) / 1000;
+  throw new DevclusterError('deployment', 'APPS_NOT_BACK', apps.map(describe).join('\n'), {
+    hint: adaptCommands`The nodes run, and Marathon keeps trying. \`devcluster status ${apps[0]!}\` says more. Deploy a correction, or run \`devcluster stop ${apps.join(' ')}\`.`,
+    details: { apps },
+  });
 }
 
 /** Adds observations to the diagnoses, unless that takes long. */

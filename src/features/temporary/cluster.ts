@@ -6,7 +6,7 @@ import { homeFolder } from '#support/processes/user';
 import type { Variables } from '#support/processes/variables';
 import { buildTestEnvironment } from '../../cluster/access/environment.ts';
 import { removeClustersOfKilledRuns } from '../../cluster/cleanup/killed-runs.ts';
-import { type ClusterContext, createClusterContext, type OpenCluster } from '../../cluster/context.ts';
+import { type ClusterContext, createClusterContext } from '../../cluster/context.ts';
 import { down } from '../../cluster/down.ts';
 import type { ClusterOwner } from '../../cluster/state/owner.ts';
 import { openOwnerSocket } from '../../cluster/state/owner-socket.ts';
@@ -16,11 +16,7 @@ import { type UpResult, up } from '../../cluster/up.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import { findTemporaryStateHome } from '../../runtime/paths.ts';
 import type { OperationContext } from '../context.ts';
-import type { Definitions } from '../definitions/definition.ts';
-import { clusterValuesOf } from '../loading/cluster-values.ts';
-import { warnOfSharedMounts } from '../loading/shared-mounts.ts';
-import { configuredTimeout, storeLoadedSecrets } from '../project/up.ts';
-import { createClusterDestination } from '../targets/destination.ts';
+import { storeLoadedSecrets } from '../project/up.ts';
 import { keepUnreadyCluster, shouldKeepFailedCluster } from './keep.ts';
 import { type CommandOutputs, chooseTemporaryRuntime, findProjectNeeds } from './project-needs.ts';
 import { acquireReaper, currentOwner } from './reaper.ts';
@@ -127,51 +123,6 @@ export function warnNotRemoved({ progress }: OperationContext, name: string): (e
 
 /** Tests deploy many apps, so those without a health check need to stay up for a shorter time than for commands. */
 export const testDeployOptions = { stayUpMs: 250, throwsIfReplaced: true } as const;
-
-/**
- * Deploys the catalog entries of a temporary cluster's configuration, and these apps.
- * @param onLoaded receives the definitions before anything is deployed
- * @param followsEdits lets a later call deploy what has changed since this one, even if this one has failed
- */
-export async function deployFirstApps(
-  context: OperationContext,
-  cluster: OpenCluster & { commandOutputs?: CommandOutputs | undefined },
-  apps: readonly (string | object)[],
-  onLoaded: (definitions: readonly Definitions[]) => void,
-  followsEdits = false,
-): Promise<void> {
-  const { config, configFile, plan } = cluster.record;
-  if (apps.length + config.catalog.length === 0) return;
-  const { deployProject, loadProject } = await import('../project/project.ts');
-  const { runRepositoryCommand } = await import('../checkout/repository-command.ts');
-  const project = await loadProject(context, config, {
-    apps,
-    configFile,
-    containers: plan.runtime !== 'process',
-    lenient: true,
-    async runCommand(commandContext, options) {
-      const output = cluster.commandOutputs?.get(options.command);
-      cluster.commandOutputs?.delete(options.command);
-      return output ?? runRepositoryCommand(commandContext, options);
-    },
-    followsEdits,
-  });
-  const destination = createClusterDestination(context, cluster);
-  const definitions = await project.definitionsFor(clusterValuesOf(destination));
-  onLoaded(definitions);
-  if (configFile) await warnOfSharedMounts(context, cluster.record, definitions);
-  const isFromObjects = apps.every((app) => typeof app !== 'string');
-  const isClusterRemoved = !shouldKeepFailedCluster(context.env);
-  const options = {
-    ...configuredTimeout(config),
-    ...testDeployOptions,
-    together: true,
-    force: followsEdits,
-    isFromObjects,
-    isClusterRemoved,
-  };
-  await deployProject(context, destination, project, options);
-}
 
 /**
  * Returns the environment for a test's cluster. If the user can't write the state folder, as with a random user id in a

@@ -6,7 +6,7 @@ import type { AppInfo, AppJson } from '#protocols/marathon/types';
 import { createLimiter } from '#support/async/limiter';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError, ifFound } from '#support/errors';
-import { type CodeVersion, hasSameSource, readCodeVersion, shortCommit } from '../builds/code-version.ts';
+import { type CodeVersion, shortCommit } from '../builds/code-version.ts';
 import { imagesOf } from '../definitions/shape.ts';
 import { describeEnd } from '../diagnosis/task-end.ts';
 import { findPod, readApp } from '../tasks/find-workload.ts';
@@ -207,24 +207,6 @@ async function fetchVersionOutcomes(marathon: VersionReader, id: string) {
     return seenFailures.find(({ version }) => version === configVersion || version === app.version)?.failure;
   };
   return { failureOf, interimVersions: new Set(changes.map(({ interimVersion }) => interimVersion)) };
-}
-
-/**
- * Whether a rollback has undone the deployment of another commit. The app then has its old labels back, but its tasks
- * may have started from the other commit's files.
- */
-export async function mayRunUndoneCommit(marathon: VersionReader, current: AppJson | PodJson): Promise<boolean> {
-  const { id } = current;
-  const isPod = 'containers' in current;
-  const timeOf = (app: StoredVersion) => readCodeVersion(app).deployedAt ?? '';
-  const changedAt = isPod ? current.version : (current.versionInfo?.lastConfigChangeAt ?? current.version);
-  const versions = await (isPod ? marathon.podVersions(id) : sortedVersions(marathon, id));
-  for (const version of versions.filter((each) => each < changedAt)) {
-    const earlier = await (isPod ? marathon.podVersion(id, version) : marathon.version(id, version));
-    if (timeOf(earlier) !== timeOf(current))
-      return timeOf(earlier) > timeOf(current) && !hasSameSource(earlier, current);
-  }
-  return false;
 }
 
 async function sortedVersions(marathon: VersionReader, id: string): Promise<string[]> {

@@ -22,6 +22,8 @@ export interface WatchFront {
   output: OutputPrinter;
   /** @param signal aborts when a newer save replaces the planning */
   reportSave(saved: readonly string[], signal: AbortSignal): SaveReport;
+  /** Is called when an app's jobs of `prepare` have succeeded, with the last line of their output. */
+  reportJob(app: string, lastLine: string | undefined): void;
   reportIncident(update: IncidentUpdate): void;
   reportError(error: unknown): void;
   /** Replaces the status that is shown. If this is absent, the apps' state isn't followed. */

@@ -82,6 +82,7 @@ export async function watchDeployment(
   } finally {
     stop.abort();
     files.close();
+    watch.claim.release();
   }
 }
 

@@ -12,7 +12,9 @@ import { noProgress } from '#support/logging/progress';
 import { createClusterContext, openCluster } from '../../../src/cluster/context.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import { imageLabels } from '../../../src/features/builds/image.ts';
-import { deployProject, loadProject } from '../../../src/features/project/project.ts';
+import { clusterValuesOf } from '../../../src/features/loading/cluster-values.ts';
+import { deployProject, planProject } from '../../../src/features/project/deploy-project.ts';
+import { loadProject } from '../../../src/features/project/project.ts';
 import { createClusterDestination } from '../../../src/features/targets/destination.ts';
 import { servicesOf } from '../../../src/topology/services.ts';
 import { runInProcess } from '../../integration/in-process.ts';
@@ -64,9 +66,9 @@ async function deployAsUp({ cwd, env }: Project, name: string): Promise<Result> 
   const { config, file } = await loadConfig({ cwd, env, flags: {} });
   const project = await loadProject(context, config, { apps: config.apps, configFile: file, containers: true });
   const cluster = await openCluster(createClusterContext(context), name);
-  await deployProject(context, createClusterDestination(context, cluster), project, {
-    timeoutSeconds: deadlineMs / 1000,
-  });
+  const destination = createClusterDestination(context, cluster);
+  const planned = await planProject(context, destination, project, await project.fillIn(clusterValuesOf(destination)));
+  await deployProject(context, destination, project, planned, { timeoutSeconds: deadlineMs / 1000 });
   return { code: 0, stdout: '{}', stderr: '' };
 }
 

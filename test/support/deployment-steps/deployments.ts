@@ -31,20 +31,19 @@ export async function checkDeployment(sequence: Sequence, command: Command, name
   const isNamed = (name: string) => names.length === 0 || names.includes(name);
   const apps = readDesired(sequence.project)
     .filter(({ id, file }) => isNamed(id) || isNamed(file))
-    .map((app) => ({ ...app, ...findCircumstances(sequence, command, app) }));
+    .map((app) => ({ ...app, ...findCircumstances(sequence, app) }));
   const members = [...sequence.running.keys()].filter((id) => id.startsWith(`${sequence.project.groupId}/`));
   const allowed = new Map<string, Kind[]>(isNamed(groupFile) ? members.map((id) => [id, ['remove']]) : []);
   for (const app of apps) allowed.set(app.id, listAllowedKinds(app, sequence.running.get(app.id)));
 
-  // `diff` doesn't show the plan of `up`.
-  const plan = command === 'deploy' ? await fetchPlan(sequence, names) : undefined;
+  const plan = await fetchPlan(sequence, names);
   await runCommand(sequence, [command, ...names]);
   const before = await refreshRunning(sequence);
-  if (plan) checkPlan(sequence, before, plan);
+  checkPlan(sequence, before, plan);
   checkTasks(sequence, before, 'the changes need', allowed);
   for (const app of apps) {
     checkOutcome(sequence, app);
-    recordDeployment(sequence, before, command, app);
+    recordDeployment(sequence, before, app);
   }
   checkJobRuns(sequence, allowed.has('/web') ? listAllowedJobCounts(sequence, before) : [0]);
   await checkSecondRun(sequence, command, names);
@@ -57,14 +56,12 @@ async function fetchPlan(sequence: Sequence, names: string[]): Promise<Change[]>
   return changes;
 }
 
-function findCircumstances(sequence: Sequence, command: Command, app: Desired): Circumstances {
-  const { project, backend, deployedIds, folderStates } = sequence;
+function findCircumstances(sequence: Sequence, app: Desired): Circumstances {
+  const { project, backend, folderStates } = sequence;
   const requiredCode = app.source && readFile(project, `${app.source}/code`);
   if (app.source !== 'folder') return { requiredCode, mayReplace: backend.isTarget && isNewlyCommitted(sequence, app) };
   const hasOtherFiles = [...folderStates].some((state) => state !== readFolderState(project));
-  if (command === 'deploy' || deployedIds.has(app.id)) return { requiredCode, mayReplace: hasOtherFiles };
-  // `up` restarts no app for an edit, unless `deploy` has labelled the app's file.
-  return { requiredCode: undefined, mayReplace: hasOtherFiles && deployedIds.has('/beside-folder') };
+  return { requiredCode, mayReplace: hasOtherFiles };
 }
 
 /** A target can only record the commit of a changed definition in its labels, which replaces the tasks. */
@@ -100,20 +97,18 @@ function checkOutcome(sequence: Sequence, app: Expectation): void {
     reportFault(sequence, `${app.id}: the tasks run the code ${[...running.tasks.values()]}, not ${app.requiredCode}`);
 }
 
-function recordDeployment(sequence: Sequence, before: Workloads, command: Command, app: Expectation): void {
+function recordDeployment(sequence: Sequence, before: Workloads, app: Expectation): void {
   const { project, backend, running } = sequence;
   const kinds = listObservedKinds(before.get(app.id), running.get(app.id));
   const hasNewLabels = kinds.every((kind) => kind === 'create' || kind === 'replace');
-  if (command === 'deploy') sequence.deployedIds.add(app.id);
-  if (app.source === 'folder' && (hasNewLabels || app.requiredCode))
-    sequence.folderStates = new Set([readFolderState(project)]);
+  if (app.source === 'folder') sequence.folderStates = new Set([readFolderState(project)]);
   if (backend.isTarget && hasNewLabels) sequence.gitStates.set(app.id, readGitState(project));
   // The tasks of a stopped app don't show whether it has got new labels.
   else if (kinds.includes('replace')) sequence.gitStates.delete(app.id);
 }
 
 async function checkSecondRun(sequence: Sequence, command: Command, names: string[]): Promise<void> {
-  for (const { id, change, action } of command === 'deploy' ? await fetchPlan(sequence, names) : [])
+  for (const { id, change, action } of await fetchPlan(sequence, names))
     if (change !== 'none' || action.kind !== 'keep' || action.dependsOnBuild)
       reportFault(sequence, `${id}: a second diff says ${change}, ${JSON.stringify(action)}`);
   await runCommand(sequence, [command, ...names]);

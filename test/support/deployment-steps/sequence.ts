@@ -27,8 +27,6 @@ export interface Sequence {
   faults: string[];
   /** The states of `folder/` that its app may be labelled with, or has launched tasks from since. */
   folderStates: Set<string>;
-  /** The existing apps that `deploy` has been given, which `up` then treats as `deploy` does. */
-  deployedIds: Set<string>;
   /** The state of git in which a deployment last created or replaced each app. */
   gitStates: Map<string, string>;
 }
@@ -49,10 +47,7 @@ export async function runCommand<T>({ backend }: Sequence, args: string[], toler
   return JSON.parse(stdout);
 }
 
-/** The definition is one of the folder's files too. */
-export function readFolderState(project: Project): string {
-  return readFile(project, 'folder/code') + readFile(project, 'folder/apps.json');
-}
+export const readFolderState = (project: Project): string => readFile(project, 'folder/code');
 
 /** Reads what runs after a command. @returns what ran before it */
 export async function refreshRunning(sequence: Sequence): Promise<Workloads> {
@@ -69,7 +64,6 @@ export async function refreshRunning(sequence: Sequence): Promise<Workloads> {
     return { ...readSettings(app), version: app.version, tasks: new Map(ids.map((id) => [id, readCode(id)])) };
   };
   sequence.running = new Map([...apps, ...podsAsApps].map((app) => [app.id, toRunning(app)]));
-  for (const id of before.keys()) if (!sequence.running.has(id)) sequence.deployedIds.delete(id);
   return before;
 }
 

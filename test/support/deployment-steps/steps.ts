@@ -44,7 +44,6 @@ export async function runRandomSteps(project: Project, backend: Backend, default
     log: [],
     faults: [],
     folderStates: new Set(),
-    deployedIds: new Set(),
     gitStates: new Map(),
   };
   try {

@@ -14,7 +14,7 @@ export const sourceLabels = {
    * `rollback` whether the code differs, which `commit` can't, since that changes with the definition too.
    */
   files: 'devcluster.files',
-  /** Identifies that folder on this machine with all its files, committed or not. Apps on a target don't have it. */
+  /** Identifies that folder on this machine, with that content. Apps on a target don't have it. */
   checkout: 'devcluster.checkout',
   /** Identifies the content of the image that was built for it. */
   image: 'devcluster.image',

@@ -57,7 +57,10 @@ export const clusterTopics = {
       'Start a stopped app': 'devcluster start /web',
       'Start one node': 'devcluster start node-2',
     },
-    notes: ['A group starts in the order of its dependencies.'],
+    notes: [
+      'A group starts in the order of its dependencies.',
+      "After starting nodes, the command exits with 7 if an app doesn't come back.",
+    ],
     page: 'apps/managing-apps.md',
   },
   restart: {
@@ -130,7 +133,7 @@ export const clusterTopics = {
     notes: [
       'The command receives the variables that `devcluster env` prints, and DEVCLUSTER_URL_<APP> for each of ' +
         'your apps that has a port.',
-      'With --attach, nothing is started, deployed, reset or removed, so whatever the tests write stays in your own data.',
+      'With --attach, your edits are first deployed to the running apps. Nothing is reset or removed, so whatever the tests write stays in your own data.',
     ],
     page: 'testing/testing.md',
   },

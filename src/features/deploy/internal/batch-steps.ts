@@ -15,7 +15,6 @@ import { mapDocumentApps } from '../../definitions/patches.ts';
 import { toAppDefinition } from '../../definitions/responses.ts';
 import { declaredVolumes } from '../../definitions/volumes.ts';
 import { withMaskedOutput } from '../../loading/masked-output.ts';
-import { type LabelOwner, openMarks } from '../../planner/marks.ts';
 import { forceNewTasks } from '../../planner/plan.ts';
 import { type ChangeRequest, emptyChange, type MarathonChange, toChange } from '../../rollout/change.ts';
 import { isFailedDeployment } from '../../rollout/deployment-error.ts';
@@ -29,8 +28,6 @@ interface CompletedChange {
   change: MarathonChange;
   removedIds: string[];
 }
-
-type LabelOwners = ReadonlyMap<string, LabelOwner>;
 
 /** Runs the jobs of `prepare` that are due for the batch's apps. A target never runs any. */
 export async function runPrepareJobs(run: BatchRun): Promise<void> {
@@ -66,14 +63,6 @@ export async function stopRestartedApps({ context, destination, request, options
     await runDeployment({ ...context, signal }, destination, deployment, { ...options, stayUpMs: 0 });
   };
   await settleAll(ids.map(stop));
-}
-
-/** Records how the batch's apps get their labels. @returns what was recorded until now */
-export async function assignLabelOwners({ context, destination, request, batch }: BatchRun): Promise<LabelOwners> {
-  const marks = openMarks(context, destination);
-  const before = await marks.readOwners(listIds(batch));
-  await marks.writeOwners(listIds(batch), request.owners);
-  return before;
 }
 
 const listIds = (batch: BatchRun['batch']): string[] => allApps(batch).map(({ id }) => id);
@@ -156,19 +145,12 @@ export function submitBatch(
 }
 
 /**
- * Completes a rollback. The apps' labels get their earlier owner, and removed apps, which have come back with empty
- * volumes, get their data from the trash.
+ * Completes a rollback: removed apps, which have come back with empty volumes, get their data from the trash.
  * @returns the error to throw
  */
-export async function undoAfterFailure(
-  run: BatchRun,
-  error: unknown,
-  { labelledBefore, losses }: { labelledBefore: LabelOwners; losses: VolumeLoss[] },
-): Promise<unknown> {
+export async function undoAfterFailure(run: BatchRun, error: unknown, losses: VolumeLoss[]): Promise<unknown> {
   const { context, destination, options } = run;
   if (!(error instanceof DevclusterError)) return error;
-  if (error.code === 'ROLLED_BACK')
-    await openMarks(context, destination).writeOwners(listIds(run.batch), labelledBefore);
   if (!options.rollback || losses.length === 0) return error;
   // The error keeps the deployment's code if the rollback has failed too.
   if (error.code !== 'ROLLED_BACK' && !isFailedDeployment(error)) return error;

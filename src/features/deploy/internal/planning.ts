@@ -2,23 +2,21 @@
 
 import { resolve } from 'node:path';
 import { countDesiredInstances } from '#protocols/marathon/workload';
-import { adaptCommands } from '#support/command-lines';
+import { messageOf } from '#support/errors';
 import { folderContains } from '#support/files/links';
-import { chooseDeployWording } from '#support/wording';
 import { fetchWorkloads } from '../../../clients/workloads.ts';
 import type { OperationContext } from '../../context.ts';
-import { allApps, isPod, listFolderApps } from '../../definitions/definition.ts';
+import { allApps, isPod } from '../../definitions/definition.ts';
 import { toLocalSettings } from '../../definitions/local-settings.ts';
 import type { RenderedDefinitions } from '../../definitions/render.ts';
 import { warnOfForeignEntries } from '../../jobs/foreign-entry-warning.ts';
 import { isWholeProject, warnOfUnknownApps } from '../../jobs/prepare-warnings.ts';
 import { assertDeployable, checkDefinitions } from '../../loading/check.ts';
 import { clusterValuesOf } from '../../loading/cluster-values.ts';
-import { type LoadedDefinitions, loadDefinitions } from '../../loading/load.ts';
+import { type DesiredFiles, loadDefinitions } from '../../loading/load.ts';
 import { withMaskedOutput } from '../../loading/masked-output.ts';
 import { listChangedIds, type Problems, warnOfProblems } from '../../loading/problems.ts';
 import { type SelectionOptions, type SelectionRequest, UnknownIdError } from '../../loading/selection.ts';
-import type { AppPlan } from '../../planner/types.ts';
 import type { Finding } from '../../preflight/types.ts';
 import { createPlainSecretReader } from '../../secrets/cluster-secrets.ts';
 import type { Destination } from '../../targets/destination.ts';
@@ -26,15 +24,16 @@ import { type DataLoss, isRestorable } from '../../trash/loss.ts';
 import { findLosses } from '../../trash/notices.ts';
 import { maskDifferences } from '../../versions/differences.ts';
 import { forgetRecoveredVersions } from '../../versions/seen-failures.ts';
+import { recordAliases } from '../../versions/stored-aliases.ts';
 import { createTargetUseFinder } from '../../versions/target-tags.ts';
 import { adviseRemovingOrphans, trackOrphans } from '../orphans.ts';
-import { type PlannedFiles, planFiles, recordPlans } from '../plan-files.ts';
+import { type PlannedFiles, planFiles } from '../plan-files.ts';
 import type { PlannedChange, PlannedDeployment, PlanOptions } from '../types.ts';
 import { warnOfUnmountedVolumes } from './image-volumes.ts';
 import { isolateRejections, omitFailed } from './isolate-rejections.ts';
 import { checkBeforePush } from './push-images.ts';
 
-interface PlanRun {
+export interface PlanRun {
   context: OperationContext;
   destination: Destination;
   options: PlanOptions;
@@ -53,12 +52,7 @@ export function createPlanRun(context: OperationContext, destination: Destinatio
 }
 
 /** Reads the definitions with their variables, patches and renders them, and builds their images. */
-export async function loadAndBuild({
-  context,
-  destination,
-  options,
-  plainSecrets,
-}: PlanRun): Promise<LoadedDefinitions> {
+export async function loadAndBuild({ context, destination, options, plainSecrets }: PlanRun): Promise<DesiredFiles> {
   const target = destination.cluster ? undefined : { findUse: createTargetUseFinder(destination.marathon) };
   return loadDefinitions(context, {
     paths: options.paths,
@@ -113,12 +107,13 @@ async function completeSelection(
 }
 
 /** Rejects what Marathon would reject, and returns the other problems, such as those of preflight/internal/checks.ts. */
-export async function validateWithPreflight(run: PlanRun, loaded: LoadedDefinitions): Promise<Problems> {
+export async function validateWithPreflight(run: PlanRun, loaded: DesiredFiles): Promise<Problems> {
   const { context, destination, options } = run;
-  const { isolation, force = false } = options;
+  const { isolation, force = false, mayLackSecrets } = options;
+  if (loaded.definitions.length === 0) return { findings: [], warnings: [] };
   const definitions = omitFailed(loaded.definitions, isolation);
   const project = findWholeProject(run, loaded);
-  const check = () => checkDefinitions(context, destination, definitions, { force, project });
+  const check = () => checkDefinitions(context, destination, definitions, { force, mayLackSecrets, project });
   if (!isolation) return check();
   const errors = new Map<string, unknown>();
   const problems = await isolation.attempt(errors, 'project', check);
@@ -134,13 +129,14 @@ export async function validateWithPreflight(run: PlanRun, loaded: LoadedDefiniti
 
 /** Warns of the apps that have left the project. @returns the problems, with remedies that take those apps into account */
 export async function warnOfOrphans(
-  { context, destination, options: { paths, isolation }, isDryRun }: PlanRun,
-  { definitions, outlines, imageSet: { local } }: LoadedDefinitions,
+  { context, destination, options: { paths, isolation, isConfigured }, isDryRun }: PlanRun,
+  { definitions, outlines, imageSet: { local } }: DesiredFiles,
   { plans }: Planned,
   problems: Problems,
 ): Promise<Problems> {
   const reading = { paths, definitions, outlines, local, plans, hasBrokenFiles: Boolean(isolation?.files.size) };
-  const orphans = await trackOrphans(context, destination, { ...reading, command: isDryRun ? 'preview' : 'deploy' });
+  const command = isConfigured ? 'up' : 'deploy';
+  const orphans = await trackOrphans(context, destination, { ...reading, command: isDryRun ? 'preview' : command });
   return adviseRemovingOrphans(problems, orphans);
 }
 
@@ -158,44 +154,51 @@ export function reportProblems(
 /** Returns the files of the cluster's project, if the command has read all of them. */
 function findWholeProject(
   { context, destination: { cluster }, options }: PlanRun,
-  { definitions, outlines }: LoadedDefinitions,
+  { definitions, outlines }: DesiredFiles,
 ): RenderedDefinitions[] | undefined {
   if (!cluster || options.isolation?.files.size) return undefined;
   const settings = toLocalSettings(cluster.record.config, cluster.record.configFile);
-  return outlines ?? (isWholeProject(context, settings, options.paths) ? definitions : undefined);
+  return (
+    outlines ?? (options.isConfigured || isWholeProject(context, settings, options.paths) ? definitions : undefined)
+  );
 }
 
 /** Warns of addresses that lead to another cluster's catalog entry, and of jobs of `prepare` that name no app. */
 export async function warnOfProjectMistakes(
   { context, destination, options }: PlanRun,
-  { definitions, outlines, imageSet: { local } }: LoadedDefinitions,
+  { definitions, outlines, imageSet: { local } }: DesiredFiles,
 ): Promise<void> {
-  await warnOfForeignEntries(context, destination, definitions);
-  if (options.isolation?.files.size) return;
-  if (local && isWholeProject(context, local, options.paths))
+  // The warning shows the addresses of this cluster's entries, so `up` gives it once it has added them.
+  if (!options.isConfigured) await warnOfForeignEntries(context, destination, definitions);
+  if (options.isolation?.files.size || definitions.length === 0) return;
+  if (local && (options.isConfigured || isWholeProject(context, local, options.paths)))
     warnOfUnknownApps(context, local, outlines ?? definitions);
 }
 
 /** Decides what happens to each app and pod. */
-export async function planActions(run: PlanRun, loaded: LoadedDefinitions): Promise<Planned> {
+export async function planActions(run: PlanRun, loaded: DesiredFiles): Promise<Planned> {
   const { context, destination } = run;
-  const { isolation, saved, savedIds, deployedInputs } = run.options;
+  const { isolation, save, deployedInputs } = run.options;
   const liveVersions = await run.options.findLiveVersions?.(loaded);
   const definitions = [...omitFailed(loaded.definitions, isolation)];
   const protectedIds = await listProtectedEntries(run, loaded);
   const policy = { protectedIds, deployedInputs, liveVersions };
-  const planned = await planFiles(context, destination, { ...loaded, definitions, saved, savedIds }, policy);
+  const planned = await planFiles(context, destination, { ...loaded, definitions }, policy, save);
   // A group seems to remove the members that were left out for their failures.
   const plans = planned.plans.filter(({ id }) => !isolation?.apps.has(id));
-  for (const file of planned.definitions)
-    for (const sentence of describeUntrackedSources(file, plans)) context.progress.warn(sentence);
+  // The first apps of a temporary cluster aren't compared with anything.
+  if (!destination.cluster?.record.owner || planned.running.apps.size > 0)
+    for (const [folder, error] of loaded.unreadFolders)
+      context.progress.warn(
+        `${messageOf(error)}\nFiles can't be compared, so apps that run from ${folder} count as changed.`,
+      );
   return { ...planned, plans, protectedIds };
 }
 
 /** The project's own files never remove its catalog entries. Any other file that the user names does what it says. */
 async function listProtectedEntries(
   { context, destination: { cluster }, options }: PlanRun,
-  { definitions }: LoadedDefinitions,
+  { definitions }: DesiredFiles,
 ): Promise<string[]> {
   const groupFiles = definitions.filter(({ groups }) => groups.length > 0).map(({ source }) => source);
   if (!cluster?.record.config.catalog.length || groupFiles.length === 0) return [];
@@ -203,36 +206,26 @@ async function listProtectedEntries(
   const isOwn = (file: string) =>
     ownPaths.some((path) => folderContains(resolve(context.cwd, path), resolve(context.cwd, file)));
   // Only the configuration can name a command that prints definitions.
-  if (!groupFiles.some(isOwn) && options.paths.every((path) => typeof path === 'string')) return [];
+  const isConfigured = options.isConfigured || options.paths.some((path) => typeof path !== 'string');
+  if (!isConfigured && !groupFiles.some(isOwn)) return [];
   const { listEntryIds } = await import('../../catalog/configured-entries.ts');
   return listEntryIds(cluster.record.config.catalog, context.cwd);
 }
 
-/** Returns notes about apps that keep their tasks, but run from a folder without git, whose files can't be compared. */
-export function describeUntrackedSources(file: RenderedDefinitions, plans: readonly AppPlan[]): string[] {
-  const keepsTasks = (id: string) => plans.some((plan) => plan.id === id && plan.keptCode);
-  return (file.isUnversioned ? listFolderApps(file) : []).filter(keepsTasks).map((id) => {
-    const remedy = chooseDeployWording({
-      deploy: adaptCommands`run \`devcluster restart-app ${id}\``,
-      save: `save one again for ${id}`,
-    });
-    return `If you changed files in ${file.sources}, ${remedy}: without a git commit there, they aren't compared.`;
-  });
-}
-
 /** Gives the warning that a real deployment gives at its end. */
-export function warnInPreview({ context, destination }: PlanRun, { definitions }: LoadedDefinitions): Promise<void> {
+export function warnInPreview({ context, destination }: PlanRun, { definitions }: DesiredFiles): Promise<void> {
   return warnOfUnmountedVolumes(context, destination, definitions.flatMap(allApps), 'preview');
 }
 
 /** Records what the labels won't say, and checks what a target's images would ship. */
 export async function prepareToDeploy(
   { context, destination }: PlanRun,
-  { images }: LoadedDefinitions,
+  { images }: DesiredFiles,
   { plans }: Planned,
 ): Promise<void> {
   if (!destination.cluster) for (const image of images) await checkBeforePush(context, image);
-  await recordPlans(context, destination, plans);
+  const keptCode = plans.flatMap((plan) => plan.keptCode ?? []);
+  await recordAliases(context, destination, keptCode);
   await forgetRecoveredVersions(
     destination,
     plans.map(({ id }) => id),
@@ -241,8 +234,8 @@ export async function prepareToDeploy(
 
 /** Masks the changes, and adds what becomes of the data of removed apps. */
 export async function summarizePlan(
-  { context, destination, options, plainSecrets }: PlanRun,
-  { loaded, planned, findings }: { loaded: LoadedDefinitions; planned: Planned; findings: readonly Finding[] },
+  { context, destination, plainSecrets }: PlanRun,
+  { loaded, planned, findings }: { loaded: DesiredFiles; planned: Planned; findings: readonly Finding[] },
 ): Promise<PlannedDeployment> {
   const secrets = plainSecrets?.values ?? [];
   const { definitions, plans, running, protectedIds } = planned;
@@ -259,13 +252,13 @@ export async function summarizePlan(
     podIds: plans.filter(({ id, definition }) => isPod(definition ?? running.apps.get(id) ?? {})).map(({ id }) => id),
     protectedIds,
     inputs: new Map(plans.flatMap(({ id, inputs }) => (inputs ? [[id, inputs]] : []))),
-    owners: new Map(plans.map(({ id }) => [id, options.selection ? 'deploy ID' : 'deploy'])),
+    keptIds: plans.flatMap(({ id, keepsOutsideChange }) => (keepsOutsideChange ? id : [])),
+    outdatedIds: plans.flatMap(({ id, isForSave }) => (isForSave ? id : [])),
     changes: changes.map((change) => withDataOutcome(change, losses)),
     losses,
     images: loaded.images,
     findings,
     local: loaded.imageSet.local,
-    readGit: loaded.imageSet.git,
   };
 }
 

@@ -1,45 +1,35 @@
 // Takes the one reading of what runs that a plan is made from.
 
-import { resolve, sep } from 'node:path';
+import { resolve } from 'node:path';
 import type { GroupInfo } from '#protocols/marathon/types';
-import { definitionOf } from '#protocols/marathon/workload';
+import { definitionOf, type Workload } from '#protocols/marathon/workload';
 import { createLimiter } from '#support/async/limiter';
 import { ifFound } from '#support/errors';
 import { fallBackTo } from '#support/ignored-errors';
 import { sameJson } from '#support/values/same-json';
 import type { MarathonClient } from '../../../clients/marathon.ts';
 import { fetchWorkloads } from '../../../clients/workloads.ts';
-import { commitOf, hasSameSource, splitGitVersion } from '../../builds/code-version.ts';
+import { commitOf, splitGitVersion } from '../../builds/code-version.ts';
 import { isCommittedSince } from '../../checkout/git.ts';
 import type { OperationContext } from '../../context.ts';
 import { allApps, listFolderApps, readInstanceCount } from '../../definitions/definition.ts';
 import { imagesOf, type WorkloadFields } from '../../definitions/shape.ts';
-import type { LoadedDefinitions } from '../../loading/load.ts';
+import type { DesiredFiles } from '../../loading/load.ts';
+import { findOutdatedApps } from '../../outdated/find.ts';
 import { selectCancelledUpgrades } from '../../planner/cancelled-upgrades.ts';
 import { isKnownToDropFields, toStoredForm } from '../../planner/dropped-fields.ts';
-import { openMarks } from '../../planner/marks.ts';
 import type { RunningState } from '../../planner/types.ts';
 import type { Destination } from '../../targets/destination.ts';
-import { mayRunUndoneCommit } from '../../versions/history.ts';
+import type { Save } from '../types.ts';
 
-export interface DesiredFiles extends Pick<LoadedDefinitions, 'definitions' | 'images' | 'unreadFolders'> {
-  /** The files that were saved since the last deployment. */
-  saved?: readonly string[] | undefined;
-  /** The apps that those files belong to. */
-  savedIds?: readonly string[] | undefined;
-  /** The apps whose program has changed, although git ignores it. */
-  rebuiltIds?: readonly string[];
-  /** The apps that are to restart for the new value of a secret. */
-  oldSecretIds?: readonly string[];
-}
-
-/** Each group, and each app that runs from a folder, needs requests of its own. */
+/** Each group needs a request of its own. */
 const maxParallelRequests = 8;
 
 export async function readRunningState(
   context: OperationContext,
   destination: Destination,
   desired: DesiredFiles,
+  save: Save | undefined,
 ): Promise<RunningState> {
   const { marathon } = destination;
   const [workloads, deployments, groups] = await Promise.all([
@@ -53,11 +43,11 @@ export async function readRunningState(
   const ownWorkloads = workloads.filter(({ id }) => desiredIds.has(id));
   const cancelled = deployments ? await selectCancelledUpgrades(marathon, ownWorkloads, deployments) : [];
   const observations = {
-    ...observeFolders(context, desired),
-    ...(await observeStartedFiles(context, destination, desired, apps)),
+    ...observeFolders(destination, desired, save),
+    ...(await observeTasks(context, destination, desired, workloads)),
+    fileSaved: save?.outdatedIds ?? [],
     imageReplaced: await findReplacedImages(context, destination, desired),
     definitionCommitted: destination.cluster ? [] : await findCommittedScalings(context, desired, apps),
-    secretChanged: desired.oldSecretIds ?? [],
     upgradeCancelled: cancelled.map(({ id }) => id),
   };
   return { apps, groups, observations, dropsFields: await detectDroppedFields(marathon, desired) };
@@ -91,41 +81,35 @@ async function fetchGroups(marathon: MarathonClient, { definitions }: DesiredFil
   return new Map((await Promise.all(definitions.flatMap(({ groups }) => groups).map(fetchGroup))).flat());
 }
 
+/** Finds the apps whose files git can't compare. */
 function observeFolders(
-  { cwd }: OperationContext,
-  { definitions, unreadFolders, saved = [], rebuiltIds = [] }: DesiredFiles,
+  { cluster }: Destination,
+  { definitions, unreadFolders }: DesiredFiles,
+  save: Save | undefined,
 ): RunningState['observations'] {
-  const definitionFiles = definitions.map(({ source }) => resolve(cwd, source));
-  const sourceFiles = saved.filter((file) => !definitionFiles.includes(file));
-  const listAppsOf = (isSelected: (folder: string) => boolean) =>
-    definitions.filter(({ sources = '' }) => isSelected(sources)).flatMap(listFolderApps);
+  // A target's tasks don't run this machine's files, and `--watch` sees each edit since it has deployed an app.
+  const unversioned = cluster ? definitions.filter(({ isUnversioned }) => isUnversioned).flatMap(listFolderApps) : [];
   return {
-    folderUnreadable: listAppsOf((folder) => unreadFolders.has(folder)),
-    fileSaved: [
-      ...listAppsOf((folder) => sourceFiles.some((file) => file.startsWith(`${folder}${sep}`))),
-      ...rebuiltIds,
-    ],
+    folderUnreadable: definitions.filter(({ sources = '' }) => unreadFolders.has(sources)).flatMap(listFolderApps),
+    folderUnversioned: unversioned.filter((id) => !save?.watchedIds.has(id)),
   };
 }
 
-/** Finds the apps whose labels describe their folder as it is now, although their tasks may run other files. */
-async function observeStartedFiles(
+/** Finds the apps with a task that has started from other files or secrets than the present ones. */
+async function observeTasks(
   context: OperationContext,
-  destination: Destination,
-  { definitions }: DesiredFiles,
-  running: RunningState['apps'],
+  { cluster }: Destination,
+  { definitions, imageSet }: DesiredFiles,
+  workloads: readonly Workload[],
 ): Promise<RunningState['observations']> {
-  const folderApps = definitions.flatMap(listFolderApps);
-  const [otherFilesStarted, commitUndone]: [string[], string[]] = [[], []];
-  const limit = createLimiter(maxParallelRequests);
-  const observe = async ({ id, definition }: { id: string; definition: WorkloadFields }) => {
-    const current = running.get(id);
-    if (!current || !folderApps.includes(id) || !commitOf(current) || !hasSameSource(current, definition)) return;
-    if (await openMarks(context, destination).hasStartedOtherFiles(current)) otherFilesStarted.push(id);
-    else if (await limit(() => ifFound(mayRunUndoneCommit(destination.marathon, current)))) commitUndone.push(id);
+  if (!cluster) return {};
+  const ids = new Set(definitions.flatMap(allApps).map(({ id }) => id));
+  const query = { isSelected: (id: string) => ids.has(id), workloads, readGit: imageSet.git };
+  const outdated = await findOutdatedApps(context, cluster, query);
+  return {
+    otherFilesStarted: outdated.flatMap(({ app, files }) => (files.length > 0 ? app : [])),
+    secretChanged: outdated.flatMap(({ app, secrets }) => (secrets.length > 0 ? app : [])),
   };
-  await Promise.all(definitions.flatMap(allApps).map(observe));
-  return { otherFilesStarted, commitUndone };
 }
 
 /** Finds the scaled apps whose file was committed since they were labelled. For a generated file, any new commit counts. */

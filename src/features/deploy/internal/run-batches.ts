@@ -21,10 +21,11 @@ export async function runBatches(
   deployBatch: (run: BatchRun) => Promise<Deployed>,
 ): Promise<{ results: Deployed[]; errors: unknown[] }> {
   const { context, request } = command;
+  const { keptIds = [] } = request;
   const runs = await groupSettledBatches(command, batches);
   const merged = runs.map(mergeBatches);
   const toTitle = (batch: Batch) => formatTitle(request, listRoots(batch));
-  const predecessors = request.project?.parallel ? listPredecessors(merged) : listPredecessorsInTurn(merged);
+  const predecessors = listPredecessors(merged, request.local?.parallel);
   const { results, errors, skipped } = await runTaskGraph(predecessors, maxParallelDeployments, async (i) => {
     const progress = splitStep(context.progress, toTitle(merged[i]!), runs[i]!.map(toTitle));
     const deployed = await deployBatch({
@@ -32,8 +33,9 @@ export async function runBatches(
       // Node.js warns of more than ten listeners on one signal, so each deployment gets its own.
       context: { ...context, progress, signal: AbortSignal.any([context.signal]) },
       batch: merged[i]!,
-      keptIds: request.keptIds ?? [],
+      keptIds,
       roots: listRoots(merged[i]!),
+      awaitedApps: listRoots(merged[i]!).filter((id) => !keptIds.includes(id)),
       earlierRoots: merged.slice(0, i).flatMap(listRoots),
     });
     return splitOutcome(deployed, runs[i]!);
@@ -52,8 +54,8 @@ export function suggestParallel(
 ): void {
   const seconds = results.map((outcome) => ('seconds' in outcome ? outcome.seconds : 0));
   const saving =
-    measureCriticalPath(listPredecessorsInTurn(batches), seconds) -
-    measureCriticalPath(listPredecessors(batches), seconds);
+    measureCriticalPath(listPredecessors(batches, false), seconds) -
+    measureCriticalPath(listPredecessors(batches, true), seconds);
   if (progress.isBrief && saving > minSuggestedSeconds)
     progress.note(
       `With \`parallel: true\` in devcluster.yml, the apps would start at once, up to ${Math.round(saving)} s sooner.`,
@@ -61,5 +63,3 @@ export function suggestParallel(
 }
 
 const listRoots = ({ apps, groups }: Batch): string[] => [...apps, ...groups].map(({ id }) => id);
-
-const listPredecessorsInTurn = (batches: readonly Batch[]): number[][] => batches.map((_, i) => (i > 0 ? [i - 1] : []));

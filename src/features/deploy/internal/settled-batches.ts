@@ -26,7 +26,7 @@ export async function groupSettledBatches(
   };
   const kept = batches.filter(({ apps, enclosingGroups }) => apps.length > 0 && !enclosingGroups && apps.every(isKept));
   // In parallel, a merged batch would make its dependents wait for the dependencies of all its apps.
-  const mayMerge = ({ length }: Batch[]) => length > 1 && (!request.project?.parallel || length === batches.length);
+  const mayMerge = ({ length }: Batch[]) => length > 1 && (!request.local?.parallel || length === batches.length);
   const separate = batches.map((batch) => [batch]);
   if (options.wait === false || !mayMerge(kept)) return separate;
   const running = await destination.marathon.appsWithTasks().catch(fallBackTo([]));

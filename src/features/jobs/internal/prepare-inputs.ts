@@ -5,6 +5,7 @@ import { isIdInGroup, parentOf } from '#protocols/marathon/definition/path-id';
 import { sourceLabels } from '#protocols/marathon/source-labels';
 import { DevclusterError, ifFound } from '#support/errors';
 import { publishIgnoredError } from '#support/ignored-errors';
+import { formatShellLine } from '#support/processes/shell-quoting';
 import { fetchWorkloads } from '../../../clients/workloads.ts';
 import { fetchLiveTaskIds } from '../../../cluster/access/live-tasks.ts';
 import { fetchNodeVolumes } from '../../../cluster/data/volumes.ts';
@@ -20,6 +21,7 @@ import { allApps } from '../../definitions/definition.ts';
 import { type Batch, listDependencies } from '../../definitions/deployment-order.ts';
 import { removeLiveFields } from '../../definitions/live-fields.ts';
 import type { WorkloadDefinition } from '../../definitions/shape.ts';
+import { hashProgram, listPrograms } from '../../outdated/programs.ts';
 import { withoutProvenance } from '../../planner/inputs.ts';
 import { openSecretStore } from '../../secrets/cluster-secrets.ts';
 import type { ClusterDestination } from '../../targets/destination.ts';
@@ -52,6 +54,8 @@ interface PreparedApp {
   folder: string;
   /** Whether the jobs start in that folder. */
   startsInFolder: boolean | undefined;
+  /** The jobs' programs with their arguments. */
+  commands: readonly (readonly string[])[];
   /** Whether the app stays as it runs, even if that differs from its definition. */
   isKept: boolean;
 }
@@ -78,7 +82,7 @@ export function createInputs(
       return !current || differencesOf(removeLiveFields(current, desired), desired, parentOf(definition.id)).length > 0;
     },
     fetchData: () => fetchDataState(context, destination, app),
-    readFiles: async () => (runsFromFolder ? readProjectFiles(context, folder) : undefined),
+    readFiles: async () => (runsFromFolder ? readProjectFiles(context, app) : undefined),
     async readState({ data, volumes }, files) {
       const secrets = await openSecretStore(context, destination.name).list();
       const untagged = withoutProvenance(definition, listBuiltImages(definition));
@@ -120,10 +124,10 @@ async function fetchDataState(
   return { ...state, data: { ...state.data, ...upcomingIds } };
 }
 
-/** Reads the files that git doesn't ignore, whether they are committed or not. Without git, it returns undefined. */
+/** Reads the files that git doesn't ignore, and the ignored programs of the app and its jobs. Without git, it returns undefined. */
 async function readProjectFiles(
   { progress, testFiles }: OperationContext,
-  folder: string,
+  { definition, folder, startsInFolder, commands }: PreparedApp,
 ): Promise<FileStates | undefined> {
   const git = await readGitInfo(folder).catch((error: unknown) => {
     publishIgnoredError(error);
@@ -131,7 +135,12 @@ async function readProjectFiles(
       progress.warn(`\`prepare\` may miss changed files, since ${error.message}`);
     return undefined;
   });
-  const files = (git && (await omitTestFiles(git, testFiles).readFiles?.())) ?? [];
+  const files = new Map(git && (await omitTestFiles(git, testFiles).readFiles?.()));
   // A folder that an outer repository ignores seems to have no files.
-  return files.length > 0 ? new Map(files) : undefined;
+  if (files.size === 0) return undefined;
+  const toLine = (command: readonly string[]) =>
+    [...(startsInFolder ? [['cd', folder]] : []), command].map(formatShellLine).join(' && ');
+  const runners = [definition, ...commands.map((command) => ({ ...definition, cmd: toLine(command) }))];
+  const programs = new Set(runners.flatMap((each) => listPrograms(each, folder, files)));
+  return new Map([...files, ...[...programs].map((path) => [path, hashProgram(join(folder, path)) ?? ''] as const)]);
 }

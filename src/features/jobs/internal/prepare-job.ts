@@ -34,13 +34,16 @@ const quotedLines = 15;
 const searchedLines = 40;
 const maxLineLength = 500;
 
-/** @throws DevclusterError deployment / PREPARE_FAILED, or the signal's reason once the job has been killed */
+/**
+ * @returns the last line of its output
+ * @throws DevclusterError deployment / PREPARE_FAILED, or the signal's reason once the job has been killed
+ */
 export async function runPrepareJob(
   context: OperationContext,
   destination: ClusterDestination,
   job: AppJob,
   { title, step, jobSignal, timeoutSeconds, commandSeconds }: PrepareJobOptions,
-): Promise<void> {
+): Promise<string | undefined> {
   const { id } = job.app;
   const timeoutMs = Math.min(maxTimerMs, Math.ceil(commandSeconds * 1000));
   const timeout = createTimeoutSignal(timeoutMs);
@@ -72,7 +75,7 @@ export async function runPrepareJob(
   for (const line of lines) context.progress.detail(line);
   const { exitCode, error } = end;
   // That code means that the job has succeeded.
-  if (exitCode === 0 || (error instanceof DevclusterError && error.code === 'JOB_OUTPUT_LOST')) return;
+  if (exitCode === 0 || (error instanceof DevclusterError && error.code === 'JOB_OUTPUT_LOST')) return lines.at(-1);
   jobSignal.throwIfAborted();
   const failure = timeout.aborted
     ? `was killed after ${commandSeconds} s (timeouts.command)`

@@ -40,7 +40,7 @@ type DataIds = Record<string, string | null>;
 
 export const isDevclusterLabel = (key: string): boolean => key.startsWith('devcluster.');
 
-/** devcluster's own labels are left out, since `up` and `deploy` may label the same app differently. */
+/** devcluster's own labels are left out, since a commit of the same files changes them. */
 export function hashApp(
   { instances: _, labels, ...fields }: WorkloadDefinition,
   stored: readonly SecretInfo[],

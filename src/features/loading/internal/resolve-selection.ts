@@ -10,7 +10,7 @@ const maxListedIds = 8;
 /** Selects the named apps, the members of the named groups, and all that those need, directly or not. */
 export function resolveSelection(
   project: readonly Definitions[],
-  { ids, network, deployedInstances }: Omit<SelectionOptions, 'report'>,
+  { ids, isExact, network, deployedInstances }: Omit<SelectionOptions, 'report'>,
 ): Selection {
   const projectIds = listAppIds(project);
   const named = projectIds.filter((id) => ids.some((argument) => isNamedBy(id, argument)));
@@ -18,7 +18,7 @@ export function resolveSelection(
   const reached = new Set(named);
   const needed: NeededApp[] = [];
   // The loop also visits the ids that it adds, so it finds indirect needs.
-  for (const neededBy of reached)
+  for (const neededBy of isExact ? [] : reached)
     for (const need of findNeeds(neededBy)) {
       if (reached.has(need.id)) continue;
       reached.add(need.id);

@@ -103,7 +103,7 @@ function assertKnownIds(
 ): void {
   if (isolation && fileErrors.size > 0) return;
   const unknown = findUnknownId(outlines, selection.ids);
-  if (unknown) throw [...fileErrors.values(), unknown][0];
+  if (unknown && (!selection.isExact || fileErrors.size > 0)) throw [...fileErrors.values(), unknown][0];
   for (const [path, error] of fileErrors)
     progress.warn(`The apps of ${path} are left out, even if they are needed: ${messageOf(error).split('\n')[0]}`);
 }

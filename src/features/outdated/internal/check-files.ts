@@ -2,16 +2,16 @@
 
 import { sourceLabels } from '#protocols/marathon/source-labels';
 import { definitionOf, type Workload } from '#protocols/marathon/workload';
-import { fallBackTo, publishIgnoredError } from '#support/ignored-errors';
+import { publishIgnoredError } from '#support/ignored-errors';
 import type { Variables } from '#support/processes/variables';
 import { hashJson } from '../../builds/build-inputs.ts';
 import { readGitInfo } from '../../checkout/git.ts';
 import { labelledFolder } from '../../versions/restore-plan.ts';
-import type { GitReader, OutdatedFiles } from '../types.ts';
+import type { GitReader } from '../types.ts';
 import { type Baseline, type BaselineStore, openBaselines } from './baselines.ts';
 import { compareFiles, comparePrograms, inferStartedFiles, inferStartedPrograms, type StartedFile } from './compare.ts';
 import { listLaunches } from './launches.ts';
-import { areUntouchedSince, readCommittedFiles, readFolderState } from './read-folder.ts';
+import { areUntouchedSince, readFolderState } from './read-folder.ts';
 
 /** What the checks of one command's apps share. */
 export interface FileCheck {
@@ -19,51 +19,47 @@ export interface FileCheck {
   cluster: string;
   settingsFiles: readonly string[];
   readGit?: GitReader | undefined;
-  loadedIds?: readonly string[] | undefined;
+  /** The time since which this command has launched tasks. */
+  launchedSince?: number;
   /** The readings that the check has taken itself, by folder. */
   readings: Map<string, ReturnType<GitReader>>;
 }
 
-/** Compares an app's folder with what its tasks have started from, and records that for the new tasks. */
-export async function checkFiles(check: FileCheck, workload: Workload): Promise<OutdatedFiles | undefined> {
+/** Lists the files that have changed since a task of an app started, and records what its new tasks have started from. */
+export async function checkFiles(check: FileCheck, workload: Workload): Promise<string[]> {
   const app = definitionOf(workload);
-  const [path, launches] = [labelledFolder(app), listLaunches(workload).filter(({ isCurrent }) => isCurrent)];
-  if (!path || launches.length === 0) return undefined;
+  const [path, launches] = [labelledFolder(app), listLaunches(workload)];
+  if (!path || launches.length === 0) return [];
   const store = openBaselines(check.env, check.cluster, app.id);
-  const stored = new Map((await store.read()).map((baseline) => [baseline.taskId, baseline]));
-  const hasNewTasks = launches.some(({ taskId }) => !stored.has(taskId));
-  const isUnread = check.loadedIds?.includes(app.id) === false;
-  if (isUnread && !hasNewTasks && (await isFolderUntouched(path, store, stored.values()))) return undefined;
-  // A job may have written files between the command's own reading and a new task's launch.
-  const git = await (check.readGit && !hasNewTasks ? check.readGit(path) : readGitOnce(check, path));
-  const folder = await readFolderState(app, path, git, check.settingsFiles);
-  if (!folder) return undefined;
+  const stored = await store.read();
+  const findStored = (id: string | undefined) => stored.find(({ taskId }) => taskId === id);
+  const tasks = launches.filter((launch): launch is Required<typeof launch> => launch.taskId !== undefined);
+  const hasUnseenLaunch = launches.some(({ taskId }) => !findStored(taskId));
+  if (!check.readGit && !hasUnseenLaunch && (await isFolderUntouched(path, store, stored))) return [];
+  const folder = await readFolderState(app, path, await readGitOnce(check, path), check.settingsFiles);
+  if (!folder) return [];
+  // Nothing shows what an app without a task has crashed with, but its repair shouldn't wait for Marathon's backoff.
+  if (tasks.length === 0) return folder.listPrograms().filter((file) => folder.hasChangedSince(file, launches[0]!.at));
 
   const deployedAt = app.labels?.[sourceLabels.time];
-  const sibling = [...stored.values()].findLast((baseline) => baseline.deployedAt === deployedAt);
-  const deployed = new Map<string, string | null>(sibling?.programs);
-  if (hasNewTasks && !folder.matchesLabels) {
-    const files = sibling ? store.readList(sibling.listName) : readCommittedFiles(app, path);
-    for (const [file, state] of await files.catch(fallBackTo([]))) deployed.set(file, state);
-  }
+  const hasNewLabels = stored.every((baseline) => (baseline.deployedAt ?? '') < (deployedAt ?? ''));
   const newLists = new Map<string, StartedFile[]>();
   const createBaseline = (taskId: string, at: number): Baseline => {
-    const launch = { at, deployed, isByThisCommand: at >= performance.timeOrigin };
+    const launch = { at, hasNewLabels, isByThisCommand: at >= (check.launchedSince ?? Infinity) };
     const files = inferStartedFiles(folder, launch);
     const listName = hashJson(files);
     newLists.set(listName, files);
     const folderHash = files.every(([file, state]) => state === folder.files.get(file)) ? folder.hash : undefined;
     return { taskId, at, deployedAt, folderHash, listName, programs: inferStartedPrograms(folder, launch) };
   };
-  const baselines = launches.map(({ taskId, at }) => stored.get(taskId) ?? createBaseline(taskId, at));
-  if (hasNewTasks) await store.write(baselines, newLists).catch(publishIgnoredError);
+  const baselines = tasks.map(({ taskId, at }) => findStored(taskId) ?? createBaseline(taskId, at));
+  if (newLists.size > 0) await store.write(baselines, newLists).catch(publishIgnoredError);
 
-  for (const baseline of baselines.filter(({ folderHash }) => folderHash !== folder.hash)) {
-    const started = newLists.get(baseline.listName) ?? (await store.readList(baseline.listName));
-    const outdated = compareFiles(folder, started);
-    if (outdated) return outdated;
+  for (const { listName } of baselines.filter(({ folderHash }) => folderHash !== folder.hash)) {
+    const changed = compareFiles(folder, newLists.get(listName) ?? (await store.readList(listName)));
+    if (changed.length > 0) return changed;
   }
-  return baselines.map((baseline) => comparePrograms(folder, baseline.programs, baseline)).find(Boolean);
+  return [...new Set(baselines.flatMap((baseline) => comparePrograms(folder, baseline.programs, baseline)))];
 }
 
 async function isFolderUntouched(
@@ -78,7 +74,7 @@ async function isFolderUntouched(
   return true;
 }
 
-function readGitOnce({ readings }: FileCheck, folder: string): ReturnType<GitReader> {
-  if (!readings.has(folder)) readings.set(folder, readGitInfo(folder));
+function readGitOnce({ readings, readGit = readGitInfo }: FileCheck, folder: string): ReturnType<GitReader> {
+  if (!readings.has(folder)) readings.set(folder, readGit(folder));
   return readings.get(folder)!;
 }

@@ -1,20 +1,36 @@
-import { isCurrent, isPodStatus, type Workload } from '#protocols/marathon/workload';
+import {
+  countDesiredInstances,
+  definitionOf,
+  isCurrent,
+  isPodStatus,
+  type Workload,
+} from '#protocols/marathon/workload';
 
-/** A launch isn't current if its task doesn't run, or has an earlier configuration that a deployment is about to replace. */
-export function listLaunches(workload: Workload): { taskId: string; at: number; isCurrent: boolean }[] {
+interface Launch {
+  taskId?: string;
+  at: number;
+}
+
+/**
+ * Lists when the running tasks of an app's present configuration were launched. If it should have some and has none, the
+ * time of its version stands for its first launch.
+ */
+export function listLaunches(workload: Workload): Launch[] {
+  const launches = listRunningTasks(workload);
+  if (launches.length > 0 || countDesiredInstances(workload) === 0) return launches;
+  return [{ at: Date.parse(definitionOf(workload).version) }];
+}
+
+function listRunningTasks(workload: Workload): Launch[] {
   // An instance's own `statusSince` moves with each change of its condition, so the containers' times are used.
   if (isPodStatus(workload))
     return workload.instances
       .flatMap(({ containers }) => containers)
       .filter(({ status }) => status === 'TASK_RUNNING')
-      .map(({ containerId = '', statusSince }) => ({
-        taskId: containerId,
-        at: Date.parse(statusSince),
-        isCurrent: true,
-      }));
+      .map(({ containerId = '', statusSince }) => ({ taskId: containerId, at: Date.parse(statusSince) }));
   return (workload.tasks ?? []).flatMap(({ id, state, version, stagedAt }) =>
-    stagedAt
-      ? { taskId: id, at: Date.parse(stagedAt), isCurrent: state === 'TASK_RUNNING' && isCurrent(workload, version) }
+    stagedAt && state === 'TASK_RUNNING' && isCurrent(workload, version)
+      ? { taskId: id, at: Date.parse(stagedAt) }
       : [],
   );
 }

@@ -36,7 +36,7 @@ export function beginSave(schedule: Schedule, saved: SaveDecision): Schedule {
   const concernedIds = listDecidedIds(saved, ({ verdicts }) =>
     verdicts.some((each) => each !== 'unrelated' && each !== 'settings'),
   );
-  const outdatedIds = listDecidedIds(saved, ({ tasks }) => tasks === 'replace');
+  const outdatedIds = listDecidedIds(saved, ({ isOutdated }) => isOutdated);
   const concerned = concernedIds.map((id) => errors.apps.get(id));
   const remaining = [...errors.apps.values()].filter((error) => !concerned.includes(error));
   const builds = new Map([...errors.builds].filter(([, error]) => remaining.includes(error)));
@@ -102,7 +102,6 @@ export function applyPlan(schedule: Schedule, savePlan: SavePlan): Schedule {
 interface Concern {
   /** The attempt that deploys its plan. */
   next: Attempt;
-  isOutdated: boolean;
   /** Whether its definition, image, jobs or sources differ from those of the previous attempt. */
   isNew: boolean;
   /** Whether the user has saved for its sake, even if nothing has changed. */
@@ -116,25 +115,24 @@ function chooseAttempt(
   changedIds: ReadonlySet<string>,
 ): Attempt {
   const previous = schedule.attempts.get(plan.key);
-  const isOutdated = schedule.outdatedIds.has(plan.key);
+  const { isOutdated } = plan;
   const owesRestart = previous?.goal === 'restart' && previous.phase !== 'done' && !previous.sent;
   const created = createAttempt(plan, schedule.save, previous, isOutdated || owesRestart);
-  const decision = saved.apps.get(plan.key);
-  const skipsJobs = decision?.tasks === 'replace' && !decision.runsJobs;
+  const skipsJobs = isOutdated && saved.apps.get(plan.key)?.runsJobs === false;
   const next = skipsJobs ? { ...created, origin: { ...created.origin, skipsJobs } } : created;
   // The first save reports the unchanged apps too, so that the user and scripts see when all of them run.
-  if (!previous) return hasChanges(plan) || isOutdated || plan.kind === 'group' ? next : { ...next, goal: 'confirm' };
-  const isNew = isOutdated || plan.fingerprint !== previous.plan.fingerprint;
-  const concern = { next, isOutdated, isNew, isRequested: isRetryRequested(plan, saved, changedIds) };
+  if (!previous) return hasChanges(plan) || plan.kind === 'group' ? next : { ...next, goal: 'confirm' };
+  const isNew = isOutdated || previous.phase === 'outdated' || plan.fingerprint !== previous.plan.fingerprint;
+  const concern = { next, isNew, isRequested: isRetryRequested(plan, saved, changedIds) };
   if (!wasDeployedBeforePlan(schedule, previous)) return chooseAfterUnfinished(previous, concern, saved);
-  if (saved.isOnlyLive && !isOutdated && !hasChanges(plan)) return { ...previous, plan, sent: undefined };
+  if (saved.isOnlyLive && !hasChanges(plan)) return { ...previous, plan, sent: undefined };
   const isForAllApps = saved.owners.length === 0 && changedIds.size === 0;
   return chooseAfterSuccess(previous, { ...concern, isRequested: concern.isRequested || isForAllApps });
 }
 
-function chooseAfterSuccess(previous: Attempt, { next, isOutdated, isNew, isRequested }: Concern): Attempt {
+function chooseAfterSuccess(previous: Attempt, { next, isNew, isRequested }: Concern): Attempt {
   const { plan } = next;
-  if (isOutdated || hasChanges(plan) || (isNew && plan.kind === 'group')) return next;
+  if (hasChanges(plan) || (isNew && plan.kind === 'group')) return next;
   if (plan.kind === 'app' && isRequested) return { ...next, goal: 'confirm', origin: { ...next.origin, changes: [] } };
   if (plan.jobs.length === 0) return { ...previous, plan, sent: undefined };
   // This save doesn't wait for a job that an earlier one has started.

@@ -1,6 +1,6 @@
 /**
- * Decides what a save means for each app. Each saved file gets one verdict for each app, and the app's verdicts decide
- * the rest. Building, scheduling and reporting only carry the decision out. Everything in this file is pure.
+ * Tells which apps a save concerns. Each saved file gets one verdict for each app, and the app's verdicts say what is
+ * built, and whether its tasks are outdated. The planner then chooses what happens to them. Everything in this file is pure.
  */
 
 import { folderContains } from '#support/files/links';
@@ -63,8 +63,10 @@ export interface AppDecision {
   builds: boolean;
   /** Whether its due jobs run. */
   runsJobs: boolean;
-  /** With `compare`, the tasks are replaced if the definition or the image turns out to differ. */
-  tasks: 'replace' | 'compare' | 'reload' | 'wait' | 'keep';
+  /** Whether its tasks run a saved file, and don't reload it. */
+  isOutdated: boolean;
+  /** Whether its tasks reload a saved file from a live folder. */
+  reloads: boolean;
   /** Whether the save also ends what other commands have changed, whatever the plan finds. */
   redeploys: boolean;
   /** What the user reads. A `detail` is only shown with --verbose. It is absent if no file concerns the app. */
@@ -99,8 +101,8 @@ export function decideSave(files: readonly SavedFile[], apps: Apps): SaveDecisio
     const builds = !isOnlyLive && (app.liveBuild === undefined || dueBuilds.has(app.liveBuild));
     return [id, decideForApp({ id, app, files, verdicts: verdictsOf(id), builds, isOnlyLive })] as const;
   });
-  const restartedIds = decisions.flatMap(([id, { tasks, verdicts }]) =>
-    tasks === 'replace' && verdicts.some(isLive) ? id : [],
+  const restartedIds = decisions.flatMap(([id, { isOutdated, verdicts }]) =>
+    isOutdated && verdicts.some(isLive) ? id : [],
   );
   const owners = table.map((row) => listIds(row, isOwn)).filter(({ length }) => length > 0);
   const isUnowned = (row: Row, i: number) =>
@@ -158,8 +160,6 @@ interface JudgedApp extends Pick<AppDecision, 'verdicts' | 'builds'> {
   isOnlyLive: boolean;
 }
 
-const tasksByCondition = { reloads: 'reload', restarts: 'replace', lacksFolders: 'wait', unready: 'compare' } as const;
-
 function decideForApp(judged: JudgedApp): AppDecision {
   const { verdicts, builds, isOnlyLive } = judged;
   const { condition } = judged.app;
@@ -169,16 +169,11 @@ function decideForApp(judged: JudgedApp): AppDecision {
     verdicts,
     builds,
     runsJobs: !isOnlyLive && !isLiveRestart,
-    tasks: decideTasks(judged),
+    isOutdated: verdicts.includes('source') || condition?.kind === 'restarts',
+    reloads: !verdicts.includes('source') && condition?.kind === 'reloads',
     redeploys: condition?.kind === 'unready',
     ...(reason && { reason }),
   };
-}
-
-function decideTasks({ app: { condition }, verdicts, isOnlyLive }: JudgedApp): AppDecision['tasks'] {
-  if (verdicts.includes('source')) return 'replace';
-  if (condition) return tasksByCondition[condition.kind];
-  return isOnlyLive ? 'keep' : 'compare';
 }
 
 const verdictTexts: Readonly<Partial<Record<Verdict, string>>> = {

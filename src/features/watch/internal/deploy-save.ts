@@ -48,7 +48,7 @@ export async function deploySave(context: OperationContext, watch: Watch, files:
   const decision = decideSave(found.files, found.apps);
   const save = { context: { ...context, progress: report.progress }, watch, decision, report };
   announceDecision(save);
-  if (decision.isOnlyLive && listDecidedIds(decision, ({ tasks }) => tasks === 'replace').length === 0) return true;
+  if (decision.isOnlyLive && listDecidedIds(decision, ({ isOutdated }) => isOutdated).length === 0) return true;
   watch.scheduler.dispatch({ kind: 'saved', saved: decision });
   const prepared = await prepareOrReport(save);
   if (!prepared || context.signal.aborted) return false;
@@ -61,9 +61,9 @@ export async function deploySave(context: OperationContext, watch: Watch, files:
 
 /** Gives the decision's reasons, and prepares for the apps that reload the saved files by themselves. */
 function announceDecision({ watch, decision, report }: Save): void {
-  for (const [id, { tasks, reason }] of decision.apps) {
+  for (const [id, { reloads, reason }] of decision.apps) {
     if (reason) report.onDecided(reason);
-    if (tasks !== 'reload') continue;
+    if (!reloads) continue;
     watch.live.savedAt.set(id, Date.now());
     watch.repeatFilter?.reset([id]);
     // Some of its tasks may have crashed, or be about to crash with the file before the save.

@@ -3,7 +3,12 @@
 import { isIdInGroup, parentOf, toAbsoluteId } from '#protocols/marathon/definition/path-id';
 import type { Preparation } from '../../../config/types.ts';
 import { allApps } from '../../definitions/definition.ts';
-import { type Batch, listDependencies, orderByDependencies } from '../../definitions/deployment-order.ts';
+import {
+  type Batch,
+  listDependencies,
+  listPredecessors,
+  orderByDependencies,
+} from '../../definitions/deployment-order.ts';
 import { addLiveFields, type LiveFields } from '../../definitions/live-fields.ts';
 import type { GroupShape, WorkloadDefinition } from '../../definitions/shape.ts';
 import type { PlannedChange, PlannedDeployment } from '../../deploy/types.ts';
@@ -12,6 +17,8 @@ import { readInputDefinition, withoutProvenance } from '../../planner/inputs.ts'
 /** A deployment of plain `deploy`: the apps of a file, a pod or a group. */
 export interface PlannedBatch {
   index: number;
+  /** The indexes of the batches that it waits for. */
+  predecessors: number[];
   definitions: Batch;
   /** The ids of its apps, or of its group. */
   roots: string[];
@@ -32,6 +39,8 @@ interface PlanBase {
   inputs?: string | undefined;
   /** The change of the app, which may be `none`, or the group's removals. */
   changes: PlannedChange[];
+  /** Whether the planner replaces its tasks for a saved file. */
+  isOutdated: boolean;
   /** The apps that it depends on, directly or indirectly. */
   needs: string[];
   jobs: Preparation[];
@@ -51,7 +60,7 @@ interface GroupMemberPlan extends PlanBase {
 
 export type MemberPlan = AppMemberPlan | GroupMemberPlan;
 
-type Planned = Pick<PlannedDeployment, 'definitions' | 'changes' | 'images' | 'inputs' | 'local'> & {
+type Planned = Pick<PlannedDeployment, 'definitions' | 'changes' | 'images' | 'inputs' | 'local' | 'outdatedIds'> & {
   liveFields?: ReadonlyMap<string, LiveFields>;
 };
 
@@ -63,12 +72,14 @@ export function planMembers(planned: Planned, missingIds: readonly string[]): Me
   const appsWithJobs = planned.local?.prepare?.map(({ app }) => toAbsoluteId(app));
   const batches = orderByDependencies(planned.definitions, appsWithJobs);
   const roots = batches.map(({ apps, groups }) => [...apps, ...groups].map(({ id }) => id));
+  const predecessors = listPredecessors(batches, planned.local?.parallel);
   const all = batches.flatMap((definitions, index) => {
     const removals = planned.changes.filter(
       ({ id, change }) => change === 'remove' && definitions.groups.some((group) => isIdInGroup(id, group.id)),
     );
     const batch = {
       index,
+      predecessors: predecessors[index]!,
       definitions,
       roots: roots[index]!,
       earlierRoots: roots.slice(0, index).flat(),
@@ -107,6 +118,7 @@ function planAppMember(planned: Planned, batch: PlannedBatch, app: WorkloadDefin
     fingerprint: JSON.stringify([desired, jobs, live?.version.id]),
     inputs,
     changes: planned.changes.filter((change) => change.id === id).slice(-1),
+    isOutdated: planned.outdatedIds.includes(id),
     needs: [],
     jobs,
   };
@@ -132,6 +144,7 @@ function planGroup(
     batch,
     fingerprint: JSON.stringify(omitMembers(group)),
     changes,
+    isOutdated: false,
     needs: [],
     jobs: [],
   };

@@ -13,6 +13,7 @@ import { selectApps } from '../../definitions/select-apps.ts';
 import { assertRemovalsConfirmed } from '../../deploy/confirmed-removals.ts';
 import { planDeployment } from '../../deploy/deploy.ts';
 import type { PlannedDeployment, PlanOptions } from '../../deploy/types.ts';
+import type { WatchClaim } from '../../deploy/watched-apps.ts';
 import type { FailureIsolation } from '../../loading/failure-isolation.ts';
 import { listChangedIds } from '../../loading/problems.ts';
 import type { Destination } from '../../targets/destination.ts';
@@ -42,6 +43,7 @@ export interface Planner extends WatchedSources, Pick<WatchedOutput, 'followedAp
   images: ReturnType<typeof createImageCleaner>;
   /** The files of each app. An app whose definition can't be read stays as it was last seen. */
   appFiles: Map<string, AppFiles>;
+  claim: WatchClaim;
   scheduler: Scheduler;
   live: LiveState;
   /** The apps that any save so far has changed. */
@@ -66,6 +68,7 @@ export async function planSave(
     for (const { id } of definitions.flatMap((each) => [...each.apps, ...each.groups])) planner.followedApps.add(id);
     renderedApps = listAppFiles(definitions, imageSet);
     front.output.names?.addApps([...renderedApps.keys()]);
+    planner.claim.add([...renderedApps.keys()]);
     const newApps = [...renderedApps].filter(([id]) => !planner.appFiles.has(id));
     for (const [id, files] of newApps) planner.appFiles.set(id, files);
     scheduler.dispatch({ kind: 'appsFound', ids: newApps.map(([id]) => id) });
@@ -84,8 +87,11 @@ export async function planSave(
   const planOptions: PlanOptions = {
     ...options,
     image,
-    saved: saved.files,
-    savedIds: saved.owners.flat(),
+    save: {
+      outdatedIds: [...scheduler.schedule.outdatedIds],
+      ownerIds: saved.owners.flat(),
+      watchedIds: new Set(deployedInputs.keys()),
+    },
     isolation,
     deployedInputs,
     earlierChangedIds: planner.changedIds,

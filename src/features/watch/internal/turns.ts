@@ -111,7 +111,7 @@ function listUnmetNeeds({ attempts, errors, unknownIds }: Schedule, { plan, goal
  */
 function listPredecessors(schedule: Schedule, batch: PlannedBatch, save: number): Attempt[] {
   return [...listBatches(schedule)].flatMap(([{ index }, attempts]) => {
-    const relevant = index < batch.index ? attempts.filter((attempt) => attempt.save >= save) : [];
+    const relevant = batch.predecessors.includes(index) ? attempts.filter((attempt) => attempt.save >= save) : [];
     return relevant.some(isBroken) ? [] : relevant.filter((attempt) => isUnderWay(schedule, attempt));
   });
 }

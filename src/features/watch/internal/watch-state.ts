@@ -5,6 +5,7 @@ import { watchFiles } from '#support/files/file-watch';
 import { statePaths } from '../../../runtime/paths.ts';
 import type { OperationContext } from '../../context.ts';
 import type { DefinitionsWatcher, PlannedDeployment } from '../../deploy/types.ts';
+import { createWatchClaim } from '../../deploy/watched-apps.ts';
 import { createJobWatch, type JobWatch } from '../../jobs/job-watch.ts';
 import type { Deployed, DeployOptions } from '../../rollout/run-deployment.ts';
 import type { Destination } from '../../targets/destination.ts';
@@ -70,7 +71,8 @@ export function createWatch(
     reportedUntil: new Map(),
     saveState: { apps: new Map(), onChange() {} },
     appFiles: new Map(),
-    jobs: createJobWatch((text) => progress.warn(text)),
+    claim: createWatchClaim(context, destination),
+    jobs: createJobWatch((text) => progress.warn(text), front.reportJob),
     images: createImageCleaner(env),
     reporter: createRolloutReporter((text) => progress.note(text)),
     scheduleChanged: createAutoResetEvent(),

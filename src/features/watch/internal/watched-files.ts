@@ -6,6 +6,7 @@ import { valueOr } from '#support/errors';
 import { folderContains } from '#support/files/links';
 import type { ImageSource } from '../../builds/image.ts';
 import { readCopySources, readDockerignore } from '../../builds/image-inputs.ts';
+import { unresolved } from '../../builds/interpolate.ts';
 import { type PathRule, parsePathRule } from '../../builds/path-rules.ts';
 import { withoutIgnored } from '../../checkout/ignored.ts';
 import { findLiveFolder, isFolder, type LiveBuild } from './live-folders.ts';
@@ -30,8 +31,10 @@ export const toCopiesKey = ({ folder, dockerfile }: ImageSource): string => JSON
 
 /** The output of a `before` is no save, so such an image has no rules. */
 export function readCopies(source: ImageSource): Copies {
-  // A final `*` selects no more than the folder's own name does.
-  const patterns = readCopySources(source).map((pattern) => pattern.replace(/(^|\/)\*\*?$/, ''));
+  // A final `*` selects no more than the folder's own name does. A variable without a value matches any name.
+  const patterns = readCopySources(source).map((pattern) =>
+    pattern.replace(/(^|\/)\*\*?$/, '').replaceAll(unresolved, '*'),
+  );
   const isNamed = (pattern: string) => !['', '.'].includes(pattern) && !pattern.startsWith('..');
   const rules = source.before === undefined ? patterns.filter(isNamed).map(parsePathRule) : [];
   return { folder: source.folder, rules, isIgnoredByDocker: readDockerignore(source) };

@@ -49,7 +49,7 @@ describe('the labels of files', () => {
 
   it.each([
     ['web/run', ['devcluster.files', 'devcluster.checkout']],
-    ['marathon.json', ['devcluster.checkout']],
+    ['marathon.json', []],
   ])('change with %s: %j', (file, changed) => {
     const label = (states = {}) => toFileLabels(filesWith(states), '/no/such/folder', 'marathon.json', {});
     expect(listChanged(label(), label({ [file]: '2' }))).toEqual(changed);

@@ -8,7 +8,6 @@ import { toDefinitions } from '../../../../src/features/definitions/definition.t
 import { deployDefinitions } from '../../../../src/features/deploy/deploy.ts';
 import { planRollback } from '../../../../src/features/deploy/restore-version.ts';
 import { listCancelledApps } from '../../../../src/features/planner/cancelled-upgrades.ts';
-import { deployCheckedProject } from '../../../../src/features/project/project.ts';
 import { sendChange, toChange } from '../../../../src/features/rollout/change.ts';
 import { findInterruptedUpgrades } from '../../../../src/features/rollout/internal/interrupted-upgrades.ts';
 import { rollBack } from '../../../../src/features/rollout/internal/rollback.ts';
@@ -323,8 +322,7 @@ describe('the suggestion of `parallel: true`', () => {
     };
     const apps = [{ id: '/db' }, { id: '/web', ...fields }];
     const definitions = apps.map((app) => toDefinitions('app.json', { ...app, cmd: 'serve' }));
-    const project = { settings: { catalog: [], ...settings }, definitions };
-    await deployCheckedProject(context, destination, project as never, limits);
+    await deployDefinitions(context, destination, { definitions, local: { apps: [], ...settings } }, limits);
     return notes;
   }
 

@@ -5,6 +5,7 @@ import { describe, expect, it } from 'vitest';
 import type { AppInput } from '../../../../src/clients/marathon.ts';
 import { toDefinitions } from '../../../../src/features/definitions/definition.ts';
 import { planFiles } from '../../../../src/features/deploy/plan-files.ts';
+import type { Save } from '../../../../src/features/deploy/types.ts';
 import { startStubServer } from '../../../support/stub-server.ts';
 import { createRecordingContext } from '../recorded-progress.ts';
 
@@ -15,7 +16,8 @@ interface Scenario {
   containers?: [string, string | undefined, string][];
   built?: { name: string; isRebuilt: boolean }[];
   runtime?: 'docker' | 'process' | 'target';
-  saved?: string[];
+  save?: Save;
+  isUnversioned?: boolean;
   unreadFolders?: string[];
   /** The state folder of an earlier comparison. */
   stateHome?: string;
@@ -24,7 +26,15 @@ interface Scenario {
 
 /** Compares definitions from /shop/app.json with the same ones in Marathon. */
 async function compare(apps: AppInput[], scenario: Scenario) {
-  const { images = {}, containers = [], built = [], runtime = 'docker', saved, unreadFolders } = scenario;
+  const {
+    images = {},
+    containers = [],
+    built = [],
+    runtime = 'docker',
+    save,
+    isUnversioned,
+    unreadFolders = [],
+  } = scenario;
   const requests: string[] = [];
   const url = await startStubServer((path) => {
     requests.push(path);
@@ -48,10 +58,12 @@ async function compare(apps: AppInput[], scenario: Scenario) {
   mkdirSync(join(stateHome, 'devcluster/own'), { recursive: true });
   const env = { XDG_STATE_HOME: stateHome, DOCKER_HOST: url.replace('http', 'tcp') };
   const context = { ...recording, cwd: '/shop', env, scope: { file: scenario.configFile } };
-  const destination = { name: 'own', marathon, cluster: runtime === 'target' ? undefined : { plan: { runtime } } };
-  const definitions = [{ ...toDefinitions('app.json', apps as never), sources: '/shop' }];
-  const loaded = { definitions, images: built, saved, unreadFolders: new Set(unreadFolders) };
-  const { plans } = await planFiles(context as never, destination as never, loaded as never);
+  const cluster = { plan: { runtime }, record: { name: 'own', config: { apps: [] } } };
+  const destination = { name: 'own', marathon, cluster: runtime === 'target' ? undefined : cluster };
+  const definitions = [{ ...toDefinitions('app.json', apps as never), sources: '/shop', isUnversioned }];
+  const errors = new Map(unreadFolders.map((folder) => [folder, new Error('git has failed')]));
+  const loaded = { definitions, images: built, imageSet: {}, unreadFolders: errors };
+  const { plans } = await planFiles(context as never, destination as never, loaded as never, {}, save);
   const isReplaced = ({ differences }: { differences: { path: string }[] }) =>
     differences.some(({ path }) => path === 'labels.devcluster.time');
   return { replaced: plans.filter(isReplaced).map(({ id }) => id), notes, warnings, requests, stateHome };
@@ -186,10 +198,14 @@ it.each([
   expect(outcome).toMatchObject({ replaced, warnings, requests: [] });
 });
 
+const createSave = (outdatedIds: string[]): Save => ({ outdatedIds, ownerIds: [], watchedIds: new Set(['/web']) });
+
 it.each<[string, Scenario, string[]]>([
-  ['is replaced after one of its files was saved', { saved: ['/elsewhere/a.js', '/shop/a.js'] }, ['/web']],
+  ['is replaced after one of its files was saved', { save: createSave(['/web']) }, ['/web']],
   ["is replaced if the folder can't be read", { unreadFolders: ['/shop'] }, ['/web']],
-  ['stays if only its definition or another folder was saved', { saved: ['/shop/app.json', '/shop-old/a.js'] }, []],
+  ['is replaced if the folder is outside git', { isUnversioned: true }, ['/web']],
+  ['stays outside git while --watch sees no edit', { isUnversioned: true, save: createSave([]) }, []],
+  ['stays outside git on a target', { isUnversioned: true, runtime: 'target' }, []],
 ])('an app that runs from its folder %s', async (_, scenario, replaced) => {
   const apps = [
     { id: '/web', cmd: 'node /shop/a.js' },
@@ -198,36 +214,18 @@ it.each<[string, Scenario, string[]]>([
   expect((await compare(apps, scenario)).replaced).toEqual(replaced);
 });
 
-describe('an app whose labels name its source', () => {
-  const labelled = (commit: string | undefined, checkout: string, time = '1') => ({
+it.each([
+  ['is replaced if only the label of its checkout differs', 'b', 'update'],
+  ['stays if that label is the same', 'a', 'none'],
+])('an app with the same commit %s', async (_, checkout, change) => {
+  const label = (value: string) => ({
     id: '/web',
     cmd: 'node /shop/a.js',
-    version: '3',
-    labels: {
-      'devcluster.checkout': checkout,
-      'devcluster.time': time,
-      ...(commit && { 'devcluster.commit': commit }),
-    },
+    labels: { 'devcluster.checkout': value, 'devcluster.commit': 'c1' },
   });
-  const [running, withoutGit] = [labelled('c1', 'a'), labelled(undefined, 'a')];
-
-  it.each([
-    ['is replaced if ignored files have changed', running, labelled('c1', 'b'), running, true],
-    ['is replaced if a rollback has undone other files', running, running, labelled('c2', 'b', '2'), true],
-    ['stays if the version before it was deployed earlier', running, running, labelled('c2', 'b', '0'), false],
-    ['stays if a rollback has undone only a definition', running, running, labelled('c1', 'a', '2'), false],
-    ['stays after a rollback if it has no commit', withoutGit, withoutGit, labelled('c2', 'b', '2'), false],
-  ])('%s', async (_, deployed, desired, before, isReplaced) => {
-    const marathon = {
-      appsWithTasks: async () => [deployed],
-      deployments: async () => [],
-      pods: async () => [],
-      versions: async () => ['2', '3'],
-      version: async () => before,
-    };
-    const definitions = { ...toDefinitions('app.json', desired), sources: '/shop' };
-    const loaded = { definitions: [definitions], images: [], unreadFolders: new Set() };
-    const { plans } = await planFiles({ cwd: '/shop' } as never, { marathon } as never, loaded as never);
-    expect(plans.map(({ change }) => change)).toEqual([isReplaced ? 'update' : 'none']);
-  });
+  const marathon = { appsWithTasks: async () => [label('a')], deployments: async () => [], pods: async () => [] };
+  const definitions = [{ ...toDefinitions('app.json', label(checkout)), sources: '/shop' }];
+  const loaded = { definitions, images: [], unreadFolders: new Map() };
+  const { plans } = await planFiles({ cwd: '/shop' } as never, { marathon } as never, loaded as never);
+  expect(plans).toMatchObject([{ change }]);
 });

@@ -165,7 +165,7 @@ describe('for a target', () => {
       ...toDefinitions(`${i}.json`, { id: `/a${i}`, cmd: 'a' }),
       secrets: new Map(),
     }));
-    const loaded = { definitions, images: [], unreadFolders: new Set<string>() };
+    const loaded = { definitions, images: [], imageSet: {} as never, unreadFolders: new Map() };
     const { plans } = await planFiles((await createProject()).context, { marathon } as never, loaded);
     expect(plans).toHaveLength(200);
     expect(marathon.appsWithTasks).toHaveBeenCalledOnce();

@@ -7,7 +7,7 @@ import { createRecordingContext } from '../recorded-progress.ts';
 it("lets two jobs come to rest that make each other due, until a user saves a job's file", async () => {
   const { context, warnings } = await createRecordingContext();
   const folder = context.cwd;
-  const watch = createJobWatch(context.progress.warn);
+  const watch = createJobWatch(context.progress.warn, () => {});
   const files = new Map<string, string>();
   for (const round of ['1', '2', '3'])
     for (const app of ['a', 'b']) {

@@ -24,6 +24,8 @@ async function createMigratedCluster() {
     batch: { apps: [migrated], groups: [] },
     folder: context.cwd,
     startsInFolder: false,
+    isKept: false,
+    commands: [],
   });
   await record.recordSuccess(['./migrate'], await inputs.readState(await inputs.fetchData(), undefined));
 

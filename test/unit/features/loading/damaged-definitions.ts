@@ -13,7 +13,7 @@ import {
 import { searchRepository } from '../../../../src/features/init/search-repository.ts';
 import { completeDefinitions } from '../../../../src/features/kubernetes/complete.ts';
 import { toKubernetes } from '../../../../src/features/kubernetes/convert.ts';
-import { checkDefinitions, checkWithPreflight } from '../../../../src/features/loading/check.ts';
+import { checkDefinitions } from '../../../../src/features/loading/check.ts';
 import { loadDefinitions } from '../../../../src/features/loading/load.ts';
 import { patchObjects } from '../../../../src/features/loading/local-patches.ts';
 import { loadDefinitionObjects } from '../../../../src/features/loading/objects.ts';
@@ -181,12 +181,13 @@ export const readers: Record<string, Reader> = {
   'deploy to a Marathon with other rules': (context) => deployFile(context, createTarget('1.5.0')),
   async up(context, { patches }) {
     const project = await loadProject(context, createConfig(patches), { apps: pathsIn(context), containers: true });
-    await checkDefinitions(context, createCluster(patches), await project.definitionsFor({ name: 'test', nodes: 1 }));
+    const { definitions } = await project.fillIn({ name: 'test', nodes: 1 });
+    await checkDefinitions(context, createCluster(patches), definitions);
   },
   async 'the library'(context, { definition, patches }) {
     const patch = (document: Json) => patchObjects(context, document, { patches, apps: [] }, { cluster: {} });
     const definitions = [loadDefinitionObjects(() => {}, definition, true, patch)];
-    await checkWithPreflight(context, createCluster(patches), definitions, async () => {});
+    await checkDefinitions(context, createCluster(patches), definitions);
     await deployDefinitions(context, createTarget('1.11.0'), { definitions }, withoutWaiting);
   },
   'init --from': (context, { patches }) => proposeConfigForFiles(context, pathsIn(context), createConfig(patches)),

@@ -72,7 +72,7 @@ describe('patched files', () => {
 it("fills in a patch's values for an object, whose own text stays as it is", async () => {
   const config = applyDefaults({ patches: [{ app: '/a', set: { 'env.URL': '{{cluster.marathon}}' } }] }, 'test');
   const project = await loadProject(context, config, { apps: [{ id: 'a', cmd: 'echo {{x}}' }], containers: false });
-  expect(await project.definitionsFor({ marathon: 'http://here' })).toMatchObject([
+  expect((await project.fillIn({ marathon: 'http://here' })).definitions).toMatchObject([
     { apps: [{ cmd: 'echo {{x}}', env: { URL: 'http://here' } }] },
   ]);
   expect(warnings).toEqual([]);

@@ -1,8 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { readCodeVersion } from '../../../../src/features/builds/code-version.ts';
 import { imagesOf } from '../../../../src/features/definitions/shape.ts';
-import { describeUntrackedSources } from '../../../../src/features/deploy/internal/planning.ts';
-import { unfinishedInputs } from '../../../../src/features/planner/inputs.ts';
 import { planEdit } from '../../../../src/features/rollout/edit.ts';
 import { addAliases, listAliases } from '../../../../src/features/versions/commit-aliases.ts';
 import { type Circumstances, planAgainst } from './plan-against.ts';
@@ -33,17 +31,6 @@ it.each([
   const definitions = { source: 'web.json', sources: '/home/me/shop', apps: [app], groups: [] };
   const keptCode = planAgainst([running], definitions).plans.flatMap((each) => each.keptCode ?? []);
   expect(listAliases(addAliases({}, keptCode)['/web'] ?? [], readCodeVersion(running))).toEqual(expected);
-});
-
-it('explains how to restart an app whose files are outside git', () => {
-  const app = (id: string, folder: string) => ({ id, cmd: `cd ${folder} && exec sh run.sh` });
-  const apps = [app('/same', '/home/me/shop'), app('/new', '/home/me/shop'), app('/other', '/srv')];
-  const definitions = { source: 'web.json', sources: '/home/me/shop', apps, groups: [], isUnversioned: true };
-  const { plans } = planAgainst([apps[0]!, apps[2]!], definitions);
-  expect(describeUntrackedSources(definitions, plans)).toEqual([
-    expect.stringContaining('`devcluster restart-app /same`'),
-  ]);
-  expect(describeUntrackedSources({ ...definitions, isUnversioned: false }, plans)).toEqual([]);
 });
 
 it.each(['shop-old', 'shop.bak', 'shops', 'shop2'])('%s is another folder than shop', (other) => {
@@ -132,11 +119,6 @@ describe('a change of the number of instances', () => {
     expect(planEdited({}, { instances: 3 }, circumstances).action.kind).toBe(kind);
   });
 
-  it('says so if it starts tasks from edited files', () => {
-    const plan = planEdited({ cmd: '/shop/web' }, { instances: 3 }, { ignoresEditsOf: ['/web'] });
-    expect(plan).toMatchObject({ action: { kind: 'scale' }, startedFiles: 'other' });
-  });
-
   it('sends nothing for a pod that has that number', () => {
     const pod = { id: '/pod', containers: [], scaling: { kind: 'fixed', instances: 2 } };
     expect(planEdit(pod as never, { instances: 2 }, new Date()).request).toBeUndefined();
@@ -175,49 +157,17 @@ it.each([
   expect(planAgainst([stored], file).plans[0]!.action.kind).toBe(kind);
 });
 
-it('keeps a scaling when --watch restarts an app for a source that was saved unchanged', () => {
+it.each(['fileSaved', 'otherFilesStarted', 'secretChanged'])('keeps a scaling when only %s restarts an app', (sign) => {
   const fields = { cmd: '/shop/web', labels: { ...running.labels, 'devcluster.files': 'f1 web.json' } };
   const { inputs } = planEdited(fields, fields, { deployedInputs: new Map() });
-  const circumstances = { deployedInputs: new Map([['/web', inputs!]]), observations: { fileSaved: ['/web'] } };
+  const circumstances = { deployedInputs: new Map([['/web', inputs!]]), observations: { [sign]: ['/web'] } };
   const { action } = planEdited({ ...fields, instances: 3 }, { ...fields, instances: 1 }, circumstances);
   expect(action).toMatchObject({ kind: 'replace', instances: { before: 3, after: 3 } });
 });
 
-describe("in a test runner's watch mode", () => {
-  const app = { id: '/web', cmd: '/shop/web', instances: 1, labels: { team: 'shop' } };
-  const file = { source: 'web.json', sources: '/shop', apps: [app], groups: [] };
-  const planRerun = (files: string, inputs: string, circumstances: Circumstances = {}, current = app) => {
-    const policy = { unlabelledFiles: new Map([['/web', files]]), deployedInputs: new Map([['/web', inputs]]) };
-    return planAgainst([current], file, { ...policy, ...circumstances }).plans[0]!;
-  };
-  const deployed = planRerun('first', '').inputs!;
-
-  it.each([
-    ['keeps an app whose files are the same', 'first', deployed, 'keep'],
-    ['keeps an app that the run has never deployed', 'first', '', 'keep'],
-    ['replaces an app whose files have changed', 'second', deployed, 'replace'],
-    ['replaces an app whose last deployment has failed', 'first', unfinishedInputs, 'replace'],
-  ])('%s', (_, files, inputs, kind) => {
-    expect(planRerun(files, inputs).action.kind).toBe(kind);
-  });
-
-  it.each(['fileSaved', 'secretChanged', 'imageReplaced', 'folderUnreadable'])(
-    'adds no label for %s',
-    (observation) => {
-      const { action, definition } = planRerun('first', deployed, { observations: { [observation]: ['/web'] } });
-      expect([action.kind, definition?.labels]).toEqual(['replace', app.labels]);
-    },
-  );
-
-  it('keeps the scaling of an app whose program was rebuilt', () => {
-    const { action } = planRerun(
-      'first',
-      deployed,
-      { observations: { fileSaved: ['/web'] } },
-      { ...app, instances: 3 },
-    );
-    expect(action).toMatchObject({ kind: 'replace', instances: { before: 3, after: 3 } });
-  });
+it('replaces an app without a folder for a save, as in a live folder', () => {
+  const plan = planEdited({}, {}, { observations: { fileSaved: ['/web'] } });
+  expect(plan).toMatchObject({ action: { kind: 'replace' }, isForSave: true });
 });
 
 describe('the restart of a pod', () => {

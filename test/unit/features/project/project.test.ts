@@ -1,16 +1,14 @@
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { sourceLabels } from '#protocols/marathon/source-labels';
 import { noProgress } from '#support/logging/progress';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
-import { hashJson } from '../../../../src/features/builds/build-inputs.ts';
 import { readCatalogItem } from '../../../../src/features/catalog/configured-entries.ts';
 import type { OperationContext } from '../../../../src/features/context.ts';
 import { checkDefinitions } from '../../../../src/features/loading/check.ts';
-import { checkProject, loadProject } from '../../../../src/features/project/project.ts';
-import { chooseLabelOwners } from '../../../../src/features/project/up-policy.ts';
+import { planProject } from '../../../../src/features/project/deploy-project.ts';
+import { loadProject } from '../../../../src/features/project/project.ts';
 import { openSecretStore } from '../../../../src/features/secrets/cluster-secrets.ts';
 import type { Destination } from '../../../../src/features/targets/destination.ts';
 import { resolveTestEnvironment } from '../../../../src/features/temporary/cluster.ts';
@@ -30,6 +28,8 @@ const temporaryCluster = buildDestination({
   marathon: {
     info: async () => ({ version: '1.11.30', marathon_config: { features: ['secrets'] } }),
     apps: async () => [],
+    appsWithTasks: async () => [],
+    deployments: async () => [],
     pods: async () => [],
     group: async () => ({}),
   },
@@ -44,7 +44,7 @@ const app = { id: '/a', cmd: 'sleep 1000' };
 
 async function check(definition: object | string, destination = temporaryCluster): Promise<void> {
   const project = await loadProject(context, applyDefaults({}, 'test'), { apps: [definition], containers: false });
-  await checkDefinitions(context, destination, await project.definitionsFor({}));
+  await checkDefinitions(context, destination, (await project.fillIn({})).definitions);
 }
 
 async function fileWith(fields: object): Promise<string> {
@@ -98,7 +98,7 @@ it('names the source of a configured secret that an app of a temporary cluster l
 
 async function checkApps(apps: object[], destination: Destination) {
   const project = await loadProject(context, applyDefaults({}, 'test'), { apps, containers: false });
-  return checkProject(context, destination, project);
+  return planProject(context, destination, project, await project.fillIn({}));
 }
 
 const { marathon } = temporaryCluster;
@@ -112,14 +112,14 @@ it('rejects a project with an invalid app', async () => {
 it("accepts a project without apps even if Marathon's settings can't be read", async () => {
   const info = () => Promise.reject(new Error('The leader is changing'));
   const destination = buildDestination({ marathon: { ...marathon, info } });
-  expect(await checkApps([], destination)).toMatchObject({ settings: { catalog: [] }, definitions: [] });
+  expect(await checkApps([], destination)).toMatchObject({ definitions: [] });
 });
 
 it('tells commands from definitions among the apps of a configuration', async () => {
   const apps = [{ command: `echo '${JSON.stringify({ ...app, id: '/printed' })}'` }, app];
   const env = { ...context.env, PATH: process.env.PATH };
   const project = await loadProject({ ...context, env }, applyDefaults({}, 'test'), { apps, containers: false });
-  const definitions = await project.definitionsFor({});
+  const { definitions } = await project.fillIn({});
   expect(definitions.map((each) => each.apps.map(({ id }) => id))).toEqual([['/printed'], ['/a']]);
 });
 
@@ -136,31 +136,6 @@ it.each([
 it('rejects an unknown option of a catalog entry before the cluster exists', async () => {
   const config = applyDefaults({ catalog: [{ entry: 'postgres', options: { colour: 'red' } }] }, 'test');
   await expect(loadProject(context, config, { apps: [], containers: false })).rejects.toThrow('colour');
-});
-
-it('follows the rules of `deploy` for the files that it has deployed or will read, by the marks of 0.8.0', async () => {
-  const files = [['/deployed', '/sibling'], ['/up', '/named', '/new'], ['/onboarded']].map((ids, i) => ({
-    source: `${i}.json`,
-    sources: '/shop',
-    apps: ids.map((id) => ({ id, cmd: 'sh /shop/run.sh' })),
-    groups: [],
-  }));
-  for (const [name, id] of Object.entries({ 'labelled-by-up': '/up', 'labelled-alone': '/named' })) {
-    const folder = join(context.cwd, 'devcluster/test', name);
-    await mkdir(folder, { recursive: true });
-    await writeFile(join(folder, hashJson(id)), id);
-  }
-  const apps = async () =>
-    ['/deployed', '/up', '/named'].map((id) => ({ id, labels: { [sourceLabels.commit]: 'a1' } }));
-  const destination = { ...temporaryCluster, name: 'test', marathon: { ...temporaryCluster.marathon, apps } };
-  expect(Object.fromEntries(await chooseLabelOwners(context, destination as never, files, ['2.json']))).toEqual({
-    '/deployed': 'deploy',
-    '/sibling': 'deploy',
-    '/up': 'up',
-    '/named': 'deploy ID',
-    '/new': 'up',
-    '/onboarded': 'deploy',
-  });
 });
 
 it("keeps a temporary cluster's state in the home folder if that is writable", () => {

@@ -109,6 +109,9 @@ function startWatch(project: Project, { local = {}, jobOf = '' } = {}) {
       id,
       change: stored.get(id) === JSON.stringify({ ...definition, id }) ? 'none' : 'update',
     }));
+    // The planner replaces the apps whose tasks run a saved file.
+    const outdatedIds = [...scheduler.schedule.outdatedIds];
+    for (const each of changes) if (outdatedIds.includes(each.id)) each.change = 'update';
     const definedIds = [...changes.map(({ id }) => id), ...unplanned];
     const removals = [...stored.keys()]
       .filter((id) => !definedIds.includes(id))
@@ -118,6 +121,7 @@ function startWatch(project: Project, { local = {}, jobOf = '' } = {}) {
       changes: [...changes, ...removals],
       images: [],
       local,
+      outdatedIds,
     } as unknown as PlannedDeployment;
     const errors = { files: new Map(), apps: new Map(unplanned.map((id) => [id, 'invalid'])) };
     const plans = planMembers(planned, unplanned);

@@ -119,9 +119,11 @@ async function planSave(world: World): Promise<void> {
     return apps.length === 0 ? [] : toDefinitions(`${i}.json`, i === 2 ? { id: '/shop', apps } : apps);
   });
   await takeTime(world, 'built');
-  const changes = definitions
-    .flatMap(allApps)
-    .map(({ id, definition }) => ({ id, change: running.get(id)?.cmd === definition.cmd ? 'none' : 'update' }));
+  const outdatedIds = [...scheduler.schedule.outdatedIds];
+  const changes = definitions.flatMap(allApps).map(({ id, definition }) => {
+    const isSame = running.get(id)?.cmd === definition.cmd && !outdatedIds.includes(id);
+    return { id, change: isSame ? 'none' : 'update' };
+  });
   if (!signal.aborted) await takeTime(world, 'planned');
   if (signal.aborted) return;
   world.saved = [];
@@ -131,7 +133,14 @@ async function planSave(world: World): Promise<void> {
       return [id, identifyInputs({ id, definition: { ...definition, labels }, runsFromFolder: true })];
     }),
   );
-  const planned = { inputs, definitions, changes, images: [], local: { prepare } } as unknown as PlannedDeployment;
+  const planned = {
+    inputs,
+    definitions,
+    changes,
+    outdatedIds,
+    images: [],
+    local: { prepare },
+  } as unknown as PlannedDeployment;
   const plans = planMembers(planned, unbuilt);
   const appErrors = new Map(unbuilt.map((id) => [id, createFailure(id)]));
   const errors = { files: new Map(), apps: appErrors };

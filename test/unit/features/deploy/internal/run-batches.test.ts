@@ -15,7 +15,7 @@ async function deployFiles(ids: string[], { parallel = false, wait = true } = {}
   const command = {
     context: { progress: noProgress, signal: new AbortController().signal },
     destination: { marathon: { appsWithTasks: async () => apps } },
-    request: { changes, local: { prepare: [{ app: '/prepared' }] }, project: { parallel } },
+    request: { changes, local: { prepare: [{ app: '/prepared' }], parallel } },
     options: { wait },
   };
   const sent: string[] = [];

@@ -20,7 +20,8 @@ it.each([
   const deployed = defineApp('api:1', 'a');
   Object.assign(destination.marathon, { app: async () => ({ ...deployed, instances: 0 }) });
   const app = { batch: { apps: [], groups: [] }, folder: context.cwd, startsInFolder: false, isKept };
-  const inputsOf = (definition: typeof deployed) => createInputs(context, destination, { ...app, definition });
+  const inputsOf = (definition: typeof deployed) =>
+    createInputs(context, destination, { ...app, definition, commands: [] });
   const record = openPrepareRecord(context, destination, '/api');
   await record.recordSuccess('migrate', await inputsOf(deployed).readState({ data: {}, volumes: [] }, undefined));
   expect(await isDue(record, 'migrate', inputsOf(desired), () => false)).toBe(expected);

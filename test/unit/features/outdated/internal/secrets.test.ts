@@ -30,11 +30,14 @@ async function setValues(values: Record<number, string | null>) {
 }
 
 async function findForTasksLaunchedAt(...hours: number[]) {
+  const version = toDate(1).toISOString();
   const app = buildAppInfo({
     id: '/web',
     env: { TOKEN: { secret: 'token' } },
     secrets: { token: { source: `/${name}` } },
-    tasks: hours.map((hour) => ({ stagedAt: toDate(hour).toISOString() })),
+    version,
+    versionInfo: { lastConfigChangeAt: version, lastScalingAt: version },
+    tasks: hours.map((hour) => ({ state: 'TASK_RUNNING', version, stagedAt: toDate(hour).toISOString() })),
   });
   return findChangedSecrets(folder, await createSecretStore(folder).list(), app);
 }
@@ -42,7 +45,7 @@ async function findForTasksLaunchedAt(...hours: number[]) {
 it.each<[string, Record<number, string | null>, number[], string[]]>([
   ['a task with another value', { 0: 'one', 2: 'two' }, [3, 1], [name]],
   ['tasks that have all restarted', { 0: 'one', 2: 'two' }, [3, 3], []],
-  ['an app without tasks', { 0: 'one', 2: 'two' }, [], []],
+  ['an app whose tasks have crashed since it was deployed', { 0: 'one', 2: 'two' }, [], [name]],
   ['a restored value', { 0: 'one', 2: 'two', 4: 'three', 6: 'one' }, [1, 7], []],
   ['a task that has started before the value was restored', { 0: 'one', 2: 'two', 4: 'one' }, [1, 3], [name]],
   ['a secret that was removed and set again', { 0: 'one', 2: null, 4: 'one' }, [1], []],

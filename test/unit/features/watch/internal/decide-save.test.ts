@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { isBuildFile } from '../../../../../src/features/builds/image-inputs.ts';
 import {
+  type AppDecision,
   decideSave,
   type LiveCondition,
   listDecidedIds,
@@ -34,6 +35,11 @@ function toSavedFile(name: string, liveFolders: Record<string, string[]>): Saved
   return { path: `/p/${name}`, name, isSettings, liveIds, isIgnored: liveIds.length > 0 && name.includes('/out/') };
 }
 
+function describeTasks({ isOutdated, reloads }: AppDecision): string {
+  if (isOutdated) return 'outdated';
+  return reloads ? 'reload' : 'unaffected';
+}
+
 /** /web is live, /worker is built from its folder `lib`, and /api from a folder of its own. */
 function decide(
   names: string[],
@@ -51,22 +57,27 @@ it.each<
   [string[], keyof typeof conditions | undefined, touched: string[], built: string, tasks: string, jobs: boolean]
 >([
   [['web/src/a.js'], 'reloads', [], '', 'reload', false],
-  [['web/src/a.js'], 'restarts', ['/web'], '', 'replace', false],
-  [['web/src/a.js'], 'lacksFolders', [], '', 'wait', false],
-  [['web/src/a.js'], 'unready', ['/web'], '/web /worker /api', 'compare', true],
+  [['web/src/a.js'], 'restarts', ['/web'], '', 'outdated', false],
+  [['web/src/a.js'], 'lacksFolders', [], '', 'unaffected', false],
+  [['web/src/a.js'], 'unready', ['/web'], '/web /worker /api', 'unaffected', true],
   [['web/lib/a.js'], 'reloads', ['/worker'], '/worker /api', 'reload', true],
   [['web/lib/out/a.js'], 'reloads', [], '', 'reload', false],
-  [['web/package.json'], undefined, ['/web'], '/web /worker /api', 'compare', true],
-  [['web/src/a.js', 'web/package.json'], 'restarts', ['/web'], '/web /worker /api', 'replace', true],
-  [['web/src/a.js', 'api/a.js'], 'restarts', ['/api', '/web'], '/worker /api', 'replace', false],
-  [['api/a.js'], undefined, ['/api'], '/worker /api', 'compare', true],
-  [['api.json'], undefined, ['/api'], '/worker /api', 'compare', true],
-  [['web.json'], undefined, ['/web'], '/web /worker /api', 'compare', true],
-  [['devcluster.yml'], undefined, [], '/web /worker /api', 'compare', true],
+  [['web/package.json'], undefined, ['/web'], '/web /worker /api', 'unaffected', true],
+  [['web/src/a.js', 'web/package.json'], 'restarts', ['/web'], '/web /worker /api', 'outdated', true],
+  [['web/src/a.js', 'api/a.js'], 'restarts', ['/api', '/web'], '/worker /api', 'outdated', false],
+  [['api/a.js'], undefined, ['/api'], '/worker /api', 'unaffected', true],
+  [['api.json'], undefined, ['/api'], '/worker /api', 'unaffected', true],
+  [['web.json'], undefined, ['/web'], '/web /worker /api', 'unaffected', true],
+  [['devcluster.yml'], undefined, [], '/web /worker /api', 'unaffected', true],
 ])('%j, while the live app %s, concerns %j and builds "%s"', (files, condition, touched, built, tasks, runsJobs) => {
   const { decision, web } = decide(files, condition);
   const builtIds = listDecidedIds(decision, ({ builds }) => builds).join(' ');
-  expect([listTouchedIds(decision), builtIds, web.tasks, web.runsJobs]).toEqual([touched, built, tasks, runsJobs]);
+  expect([listTouchedIds(decision), builtIds, describeTasks(web), web.runsJobs]).toEqual([
+    touched,
+    built,
+    tasks,
+    runsJobs,
+  ]);
 });
 
 it("runs a `before` without inputs for any save but a live one or another app's definition", () => {
@@ -127,7 +138,8 @@ it('never leaves an app unchanged after a save of its input without a reason tha
     const { files, apps } = createRandomSave(seed);
     const decision = decideSave(files, new Map(apps.map(([id, app]) => [id, app])));
     for (const [id, app, folder] of apps) {
-      const { builds, runsJobs, tasks, reason } = decision.apps.get(id)!;
+      const { builds, runsJobs, reason } = decision.apps.get(id)!;
+      const tasks = describeTasks(decision.apps.get(id)!);
       const own = files.filter(
         ({ name, isIgnored, liveIds }) => name.startsWith(`${folder}/`) && (!isIgnored || liveIds.includes(id)),
       );
@@ -136,14 +148,13 @@ it('never leaves an app unchanged after a save of its input without a reason tha
       if (own.length === 0 && !files.some(({ path }) => path === app.definitionFile)) continue;
       outcomes.add(`${tasks} ${builds}`);
       expect(reason?.text, context).toContain(id);
-      if (app.sourceFolder && own.length > 0) expect(tasks, context).toBe('replace');
+      if (app.sourceFolder && own.length > 0) expect(tasks, context).toBe('outdated');
       // Only a new image has a file that isn't mounted, and a built app is always compared with what runs.
       else if (!own.every(isMounted) || own.length === 0) expect([builds, runsJobs], context).toEqual([true, true]);
-      else if (!builds && tasks !== 'replace') expect(reason?.level, context).toMatch(/note|warn/);
-      expect(tasks, context).not.toBe('keep');
+      else if (!builds && tasks !== 'outdated') expect(reason?.level, context).toMatch(/note|warn/);
     }
   }
   expect([...outcomes]).toEqual(
-    expect.arrayContaining(['reload false', 'replace false', 'wait false', 'compare true']),
+    expect.arrayContaining(['reload false', 'outdated false', 'unaffected false', 'unaffected true']),
   );
 });

@@ -1,0 +1,85 @@
+// Deploys the project of a temporary cluster, and deploys its edits before a test runner's rerun.
+import { join } from 'node:path';
+import { readTextIfExists, writeFileAtomic } from '#support/files/file-io';
+import type { OpenCluster } from '../../cluster/context.ts';
+import { statePaths } from '../../runtime/paths.ts';
+import { runRepositoryCommand } from '../checkout/repository-command.ts';
+import type { OperationContext } from '../context.ts';
+import { type Definitions, omitApps } from '../definitions/definition.ts';
+import { clusterValuesOf } from '../loading/cluster-values.ts';
+import { listChangedIds } from '../loading/problems.ts';
+import { warnOfSharedMounts } from '../loading/shared-mounts.ts';
+import { deployProject, planProject } from '../project/deploy-project.ts';
+import { loadProject } from '../project/project.ts';
+import { configuredTimeout } from '../project/up.ts';
+import { createClusterDestination } from '../targets/destination.ts';
+import { testDeployOptions } from './cluster.ts';
+import { shouldKeepFailedCluster } from './keep.ts';
+import type { CommandOutputs } from './project-needs.ts';
+
+/**
+ * Deploys the catalog entries of the cluster's configuration, and these apps. In a test runner's watch mode, a later call
+ * deploys what has changed since this one, even if this one has failed.
+ * @param onLoaded receives the definitions before anything is deployed
+ */
+export async function deployFirstApps(
+  context: OperationContext,
+  cluster: OpenCluster & { commandOutputs?: CommandOutputs | undefined },
+  apps: readonly (string | object)[],
+  onLoaded: (definitions: readonly Definitions[]) => void,
+): Promise<void> {
+  const { config, configFile, plan } = cluster.record;
+  const project = await loadProject(context, config, {
+    apps,
+    configFile,
+    containers: plan.runtime !== 'process',
+    lenient: true,
+    async runCommand(commandContext, options) {
+      const output = cluster.commandOutputs?.get(options.command);
+      cluster.commandOutputs?.delete(options.command);
+      return output ?? runRepositoryCommand(commandContext, options);
+    },
+  });
+  const destination = createClusterDestination(context, cluster);
+  const desired = await project.fillIn(clusterValuesOf(destination));
+  onLoaded(desired.definitions);
+  if (configFile) await warnOfSharedMounts(context, cluster.record, desired.definitions);
+  const record = context.testFiles && openDeployedInputs(context, plan.name);
+  const deployedInputs = await record?.read();
+  const {
+    changes,
+    inputs = new Map(),
+    ...planned
+  } = await planProject(context, destination, project, desired, deployedInputs);
+  // An app that was deleted after its deployment stays deleted until its inputs change.
+  const deletedIds = changes.flatMap(({ id, change }) =>
+    change === 'create' && deployedInputs?.has(id) && deployedInputs.get(id) === inputs.get(id) ? id : [],
+  );
+  const changedIds = listChangedIds(changes).filter((id) => !deletedIds.includes(id));
+  // If the deployment fails, the apps that it changes are compared with what runs, even after their edits are undone.
+  await record?.write([...inputs].filter(([id]) => !changedIds.includes(id)));
+  const request = {
+    ...planned,
+    changes,
+    definitions: planned.definitions.map((file) => omitApps(file, deletedIds)),
+    restartedIds: changes.flatMap(({ id, action }) => (action.kind === 'replace' ? id : [])),
+  };
+  await deployProject(context, destination, project, request, {
+    ...configuredTimeout(config),
+    ...testDeployOptions,
+    together: true,
+    force: record !== undefined,
+    isFromObjects: apps.every((app) => typeof app !== 'string'),
+    isClusterRemoved: !shouldKeepFailedCluster(context.env),
+  });
+  await record?.write([...inputs]);
+}
+
+/** Stores what each app was last deployed from, since each rerun of a worker is another process. */
+function openDeployedInputs({ env }: OperationContext, cluster: string) {
+  const file = join(statePaths(env).cluster(cluster).folder, 'deployed-inputs.json');
+  return {
+    read: async () => new Map<string, string>(JSON.parse((await readTextIfExists(file)) ?? '[]')),
+    write: (inputs: [string, string][]) => writeFileAtomic(file, JSON.stringify(inputs)),
+  };
+}
