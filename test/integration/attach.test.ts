@@ -3,7 +3,7 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { startStubServer } from '../support/stub-server.ts';
-import { commitAndAddWorktrees, noGit } from '../support/worktrees.ts';
+import { commitAndAddWorktrees, noGit, runGit } from '../support/worktrees.ts';
 import { it } from './fixture.ts';
 import { sleepAfter } from './health-checks.ts';
 import { listRunningTasks, plainApp } from './volume-apps.ts';
@@ -68,7 +68,7 @@ it.skipIf(noGit)(
       await shell.run(...line.split(' '), '--json').json();
     // This watch reads a copy of the file, so it deploys nothing for the edit below.
     await mkdir(join(workspace.folder, 'copy'));
-  await write('../copy/watched.json', createApp('watched', 16));
+    await write('../copy/watched.json', createApp('watched', 16));
     const watch = shell.spawn('deploy', '--watch', '../copy/watched.json');
     await watch.waitForOutput('deploy /watched');
     await shell.run('deploy', '/watched', '--json').json();
@@ -86,10 +86,11 @@ it.skipIf(noGit)(
 
     for (const command of [watch, intercept]) command.child.kill('SIGINT');
     await Promise.all([watch, intercept]);
-    await attach();
+    expect((await shell.spawn('run', '--attach', '--', 'false')).stderr).toContain('test-results');
+    expect(runGit(folder, 'status', '--porcelain'), 'a report is no edit').not.toContain('test-results');
     expect(await readFile(join(workspace.folder, 'watched'), 'utf8')).toBe('32\n');
 
     await write('edited.json', plainApp('/edited', { cmd: 'exit 1', healthChecks: [] }));
-    expect(await attach()).toMatchObject({ code: 7, stdout: '' });
+    for (const round of ['edited', 'unchanged']) expect(await attach(), round).toMatchObject({ code: 7, stdout: '' });
   },
 );

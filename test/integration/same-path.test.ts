@@ -100,8 +100,8 @@ const ways: Record<string, (checkout: Checkout) => Promise<(edit: Edit) => Promi
       await watch;
     });
     await watch.waitForOutput('deploy /pod');
-    // Files that git ignores aren't watched, so their edits go along with the next save.
-    return async (edit) => ['program', 'secret'].includes(edit) && appendFileSync(join(folder, 'devcluster.yml'), '\n');
+    // A secret's file isn't watched, so its edit goes along with the next save.
+    return async (edit) => edit === 'secret' && appendFileSync(join(folder, 'devcluster.yml'), '\n');
   },
   async library({ workspace, folder }) {
     const { cluster: name, stateHome } = workspace;

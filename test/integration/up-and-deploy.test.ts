@@ -1,6 +1,6 @@
 /** @module-tag release */
 // What `up` and `deploy` do to a project whose cluster has changed beneath it. same-path.test.ts has ordinary edits.
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { commitAndAddWorktrees, noGit } from '../support/worktrees.ts';
@@ -15,7 +15,8 @@ it.skipIf(noGit)(
     const write = (name: string, value: unknown) => writeFileSync(join(folder, name), JSON.stringify(value));
     mkdirSync(folder);
     write('web.json', plainApp('/web', { cmd: 'cd {{folder}} && exec sleep 1000' }));
-    write('devcluster.yml', { nodes: 1, samples: false, apps: ['web.json'] });
+    const prepare = [{ app: '/web', run: 'echo >>../runs' }];
+    write('devcluster.yml', { nodes: 1, samples: false, apps: ['web.json'], prepare });
     commitAndAddWorktrees(folder);
     const shell = workspace.with({ folder });
     await shell.run('up', '--json').json();
@@ -24,6 +25,7 @@ it.skipIf(noGit)(
     rmSync(join(folder, 'experiment'));
     expect((await shell.run('deploy')).stdout).toBe('deployed: /web\n');
     expect((await shell.run('deploy')).stdout).toBe('deployed: nothing to change\n');
+    expect(readFileSync(join(workspace.folder, 'runs'), 'utf8'), 'the job has seen the present files').toBe('\n');
   },
 );
 
@@ -71,11 +73,29 @@ it("fails `start`, `restart` and `up` for an app that doesn't come back, but `up
   expect(await runAfterStop('up')).toMatchObject({ code: 0 });
 });
 
-it('deploys the files at once with `parallel: true`', async ({ workspace, cluster: _ }) => {
+it('deploys the files at once with `parallel: true`', async ({ workspace }) => {
   const write = (name: string, value: unknown) => writeFileSync(join(workspace.folder, name), JSON.stringify(value));
   // The first app only gets healthy once the second one has started.
   write('a.json', plainApp('/a', sleepAfter(`until test -e ${workspace.folder}/started; do sleep 0.05; done`)));
   write('b.json', plainApp('/b', sleepAfter(`touch ${workspace.folder}/started`)));
+  write('devcluster.yml', { nodes: 1, samples: false });
+  await workspace.run('up', '--json').json();
   write('devcluster.yml', { nodes: 1, parallel: true, apps: ['a.json', 'b.json'] });
   expect(await workspace.run('deploy')).toMatchObject({ code: 0, stdout: 'deployed: /a\ndeployed: /b\n' });
+});
+
+it.skipIf(noGit)("notices a program that a later file's job has rebuilt", async ({ workspace }) => {
+  const folder = join(workspace.folder, 'project');
+  const write = (name: string, value: unknown) => writeFileSync(join(folder, name), JSON.stringify(value));
+  mkdirSync(folder);
+  write('worker.json', plainApp('/worker', sleepAfter('sh {{folder}}/main.sh')));
+  write('web.json', plainApp('/web'));
+  write('main.sh', 'true');
+  writeFileSync(join(folder, '.gitignore'), 'main.sh');
+  const prepare = [{ app: '/web', run: 'echo : new >main.sh' }];
+  write('devcluster.yml', { nodes: 1, samples: false, apps: ['worker.json', 'web.json'], prepare });
+  commitAndAddWorktrees(folder);
+  const shell = workspace.with({ folder });
+  await shell.run('up', '--json').json();
+  expect((await shell.run('deploy')).stdout).toContain('deployed: /worker\n');
 });

@@ -1,3 +1,4 @@
+import { sourceLabels } from '#protocols/marathon/source-labels';
 import type { PlannedChange, PlannedDeployment } from '../../features/deploy/types.ts';
 import { describeLoss } from '../../features/trash/loss.ts';
 import { formatValue, isOwnLabel } from '../../features/versions/difference-text.ts';
@@ -18,7 +19,9 @@ export function formatChanges(
 ): string {
   const formatChange = (change: PlannedChange) => {
     const action = details && describeAction(change, details.podIds.includes(change.id));
-    const fields = change.differences.map((difference) => formatDifference(difference, style));
+    // That label only makes Marathon replace the tasks, which the action says.
+    const shown = change.differences.filter(({ path }) => !action || path !== `labels.${sourceLabels.time}`);
+    const fields = shown.map((difference) => formatDifference(difference, style));
     if (action && change.change === 'none') return [`  ${change.id} keeps its definition`, `    ${action}`];
     return [formatHeading(change, style), ...(action ? [`    ${action}`] : []), ...fields];
   };

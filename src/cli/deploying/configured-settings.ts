@@ -37,7 +37,11 @@ export async function readLocalSettings(
   const fileOfUp = await readNamedFile(configFile);
   // A syntax error may hide the key of a setting that the file had.
   const hidesSettings = adaptsDefinitions(config) && readYaml(fileOfUp.text).errors.length > 0;
-  return isAdapting(fileOfUp) || hidesSettings ? loadSettings(sources, fileOfUp) : { apps: [] };
+  if (isAdapting(fileOfUp) || hidesSettings) return loadSettings(sources, fileOfUp);
+  const parallel = hasKey(fileOfUp, 'parallel')
+    ? valueAt(readYaml(fileOfUp.text).value, ['parallel']) === true
+    : undefined;
+  return { apps: [], parallel };
 }
 
 /** Finds the command's file. It is no error if --config names one that doesn't exist. */
@@ -64,7 +68,6 @@ function isAdapting(file: ConfigText): boolean {
     /^[^#\n]*\bpatches["']?\s*:/m.test(file.text) ||
     hasBuildOrVariables(file) ||
     hasKey(file, 'prepare') ||
-    hasKey(file, 'parallel') ||
     hasCommand(file)
   );
 }

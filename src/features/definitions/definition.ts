@@ -160,7 +160,7 @@ export function allApps({ apps, groups }: Pick<Definitions, 'apps' | 'groups'>):
 }
 
 /** Lists the apps and pods that run files from their definition's folder. */
-export function listFolderApps(definitions: Pick<Definitions, 'apps' | 'groups' | 'sources'>): string[] {
+export function listFolderApps(definitions: Definitions): string[] {
   const { sources } = definitions;
   return allApps(definitions).flatMap(({ id, definition }) =>
     sources && mentionsFolder(sources, definition) ? id : [],

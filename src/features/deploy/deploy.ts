@@ -5,10 +5,9 @@
 
 import { toAbsoluteId } from '#protocols/marathon/definition/path-id';
 import type { OperationContext } from '../context.ts';
-import { allApps, listFolderApps } from '../definitions/definition.ts';
+import { allApps } from '../definitions/definition.ts';
 import { orderByDependencies } from '../definitions/deployment-order.ts';
 import type { DesiredFiles } from '../loading/load.ts';
-import { recordBaselines } from '../outdated/find.ts';
 import { finishInterruptedCommand } from '../recovery/interrupted.ts';
 import type { Deployed } from '../rollout/run-deployment.ts';
 import type { Destination } from '../targets/destination.ts';
@@ -17,6 +16,7 @@ import { assertRemovalsConfirmed } from './confirmed-removals.ts';
 import {
   announceRemovals,
   completeChange,
+  recordNewTasks,
   runPrepareJobs,
   stopRestartedApps,
   submitBatch,
@@ -126,9 +126,6 @@ export async function deployDefinitions(
   const warnOfEffects = await beginDeployments(context, destination, definitions, 'deploy');
   const { results, errors } = await runBatches({ context, destination, request, options }, batches, deployBatch);
   await warnOfEffects();
-  // A test runner lives on, and a compiler beside it often writes a program while its app is starting.
-  const mayRecord = !destination.cluster?.record.owner && !context.signal.aborted;
-  if (mayRecord && definitions.flatMap(listFolderApps).length > 0) await recordBaselines(context, destination.cluster);
   if (errors.length > 0) throw errors[0];
   if (local && local.parallel === undefined) suggestParallel(context, batches, results);
   return results;
@@ -167,5 +164,7 @@ export async function deployBatch(run: BatchRun): Promise<Deployed> {
     return await submitBatch(run, { change, removedIds }, losses);
   } catch (error) {
     throw await undoAfterFailure(run, error, losses);
+  } finally {
+    await recordNewTasks(run);
   }
 }

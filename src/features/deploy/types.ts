@@ -24,7 +24,7 @@ export interface PlannedChange extends AppChange {
 }
 
 /** What `deploy` will do, and `diff` shows. */
-export interface PlannedDeployment extends Pick<DeployRequest, 'protectedIds'> {
+export interface PlannedDeployment extends Pick<DeployRequest, 'protectedIds' | 'sameSourceIds'> {
   definitions: RenderedDefinitions[];
   /** Values of secrets are hidden in these. */
   changes: PlannedChange[];
@@ -80,7 +80,7 @@ export interface PlanOptions extends Pick<ReadOptions, 'paths' | 'forbiddenVaria
 
 export type DefinitionFiles = readonly Pick<
   Definitions,
-  'apps' | 'groups' | 'enclosingGroups' | 'shellValues' | 'patchedFields' | 'sources'
+  'apps' | 'groups' | 'enclosingGroups' | 'shellValues' | 'patchedFields'
 >[];
 
 /** What is to be deployed. */
@@ -94,6 +94,8 @@ export interface DeployRequest {
   local?: LocalSettings | undefined;
   /** The apps whose jobs run even if they aren't due. */
   forcedJobs?: ReadonlySet<string> | undefined;
+  /** The apps whose replacement doesn't make their jobs due by itself, since their source is the same. */
+  sameSourceIds?: readonly string[];
   /** The apps that stay as they run, whatever the definitions say. Only their due jobs run. */
   keptIds?: readonly string[];
   /** The apps and pods that are stopped after their jobs, so that their new tasks needn't run beside the old ones. */

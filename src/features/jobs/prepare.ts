@@ -37,6 +37,8 @@ export interface PrepareOptions {
   forcedJobs?: ReadonlySet<string> | undefined;
   /** The apps that stay as they run, whatever the batch defines. */
   keptIds?: readonly string[] | undefined;
+  /** The apps that get new tasks from the same source. */
+  sameSourceIds?: readonly string[] | undefined;
   jobWatch?: JobWatch | undefined;
 }
 
@@ -97,7 +99,7 @@ function* iterateAppJobs(
   context: OperationContext,
   destination: ClusterDestination,
   batch: Batch,
-  { local, keptIds }: Pick<PrepareOptions, 'local' | 'keptIds'>,
+  { local, keptIds, sameSourceIds }: PrepareOptions,
 ) {
   const { prepare = [] } = local;
   const definitions = new Map(allApps(batch).map(({ id, definition }) => [id, { ...definition, id }]));
@@ -111,7 +113,8 @@ function* iterateAppJobs(
     );
     const { startsInFolder } = jobs[0]!;
     const isKept = keptIds?.includes(id) === true;
-    const app = { definition, batch, folder, startsInFolder, isKept, commands: commands.map(toCommand) };
+    const hasSameSource = sameSourceIds?.includes(id) === true;
+    const app = { definition, batch, folder, startsInFolder, isKept, hasSameSource, commands: commands.map(toCommand) };
     const inputs = createInputs(context, destination, app);
     yield { id, items, commands, jobs, inputs, record: openPrepareRecord(context, destination, id) };
   }

@@ -52,14 +52,21 @@ export async function findOutdatedApps(
 }
 
 /**
- * Records what the tasks that this command has launched have started from, which a later check could only infer. It never
- * fails. Only a command that ends now may call it, since it takes a file that was written during the start for the app's output.
+ * Records what the tasks that this command has launched have started from, which a later check could only infer. It takes
+ * a file that was written during the start for the app's output. It never fails.
+ * @param ids by default, all apps and pods are looked at
  */
-export async function recordBaselines(context: Context, cluster: OpenCluster | undefined): Promise<void> {
-  if (!cluster) return;
+export async function recordBaselines(
+  context: Context,
+  cluster: OpenCluster | undefined,
+  ids?: readonly string[],
+): Promise<void> {
+  // A test runner's process outlasts many edits, so its start says nothing about a task.
+  if (!cluster || cluster.record.owner) return;
   const workloads = await fetchRunning(cluster);
   const launchedSince = performance.timeOrigin;
   const hasNewTask = (workload: Workload) =>
+    (ids?.includes(workload.id) ?? true) &&
     listTasks(workload).some(({ startedAt = '' }) => Date.parse(startedAt) >= launchedSince);
   await Promise.all(
     workloads.filter(hasNewTask).map(createFileChecker(context, cluster, workloads, { launchedSince })),

@@ -13,12 +13,12 @@ const templateName = /\.(html|css|hbs|ejs|erb)$/;
 const compiledTestName = /[.-](test|spec)\.(d\.)?[cm]?[jt]s$/;
 
 /**
- * Lists the ignored programs in an app's commands, with their modules. A command that compiles them itself has none.
+ * Lists the ignored programs in the commands of apps or jobs, with their modules. There are none if one of those compiles.
  * @param files the files that git doesn't ignore; their paths are relative to the folder, like those of the result
  */
-export function listPrograms(app: object, folder: string, files: ReadonlyMap<string, string>): string[] {
-  const { programs, compiles } = listCommandPaths(app as CommandFields, readPackageScript);
-  if (compiles) return [];
+export function listPrograms(runners: readonly object[], folder: string, files: ReadonlyMap<string, string>): string[] {
+  const commands = runners.map((each) => listCommandPaths(each as CommandFields, readPackageScript));
+  const programs = commands.some(({ compiles }) => compiles) ? [] : commands.flatMap((each) => each.programs);
   const isIgnoredFile = (path: string) =>
     !files.has(path) && valueOr(() => statSync(join(folder, path)).isFile(), false);
   const withModules = (program: string) => {

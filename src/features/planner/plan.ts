@@ -144,7 +144,10 @@ function planDifferences(desired: DesiredApp, running: RunningState, policy: Pol
   const storable = running.dropsFields ? toStoredForm(definition, keepsExecutorResources) : definition;
   const comparison = compare({ ...desired, definition: storable }, current, running, policy);
   const reasons = listReasons(comparison);
-  const plan = reasons.length > 0 ? planReplacement(comparison, reasons) : planSameTasks(comparison);
+  const plan =
+    reasons.length > 0
+      ? { ...planReplacement(comparison, reasons), ...describeReplacement(comparison, reasons) }
+      : planSameTasks(comparison);
   const isReplacedAnyway = reasons.some(({ isGuess }) => !isGuess) || comparison.isObserved('upgradeCancelled');
   const awaitsBuild = imagesOf(definition).some((name) => desired.images?.get(name)?.isPending);
   return { ...plan, action: { ...plan.action, dependsOnBuild: awaitsBuild && !isReplacedAnyway } };
@@ -154,20 +157,20 @@ interface Reason {
   text: string;
   /** Whether the definition doesn't show it, so that only a new time label makes Marathon replace the tasks. */
   isHidden?: boolean;
+  isAboutFiles?: boolean;
   /** Whether it only holds if a build gives an image other content. */
   isGuess?: boolean;
 }
 
 /** Lists why an app needs new tasks. */
 function listReasons(comparison: Comparison): Reason[] {
-  const { runsFromFolder, policy, isObserved } = comparison;
+  const { policy, isObserved } = comparison;
   const reasons = [
     ...(policy.restarts ? [{ text: 'it is restarted' }] : []),
     ...listFieldReasons(comparison),
     ...listImageReasons(comparison),
     ...(isObserved('secretChanged') ? [{ text: 'one of its secrets has changed', isHidden: true }] : []),
-    ...(isObserved('fileSaved') ? [{ text: 'one of its files was saved', isHidden: true }] : []),
-    ...(runsFromFolder && !isObserved('fileSaved') ? listFileReasons(comparison) : []),
+    ...listFileReasons(comparison).map((reason) => ({ ...reason, isAboutFiles: true })),
   ];
   return reasons.length > 0 || comparison.fieldChanges.length === 0 ? reasons : listScalingObstacles(comparison);
 }
@@ -188,7 +191,9 @@ function listImageReasons({ keptDefinition, images, isObserved }: Comparison): R
   return isRebuilt || isObserved('imageReplaced') ? [{ text: imageReason, isHidden: true }] : [];
 }
 
-function listFileReasons({ current, definition, isObserved }: Comparison): Reason[] {
+function listFileReasons({ current, definition, runsFromFolder, isObserved }: Comparison): Reason[] {
+  if (isObserved('fileSaved')) return [{ text: 'one of its files was saved', isHidden: true }];
+  if (!runsFromFolder) return [];
   if (isObserved('folderUnreadable')) return [{ text: "git can't compare its files", isHidden: true }];
   if (isObserved('folderUnversioned')) return [{ text: 'it runs from a folder outside git', isHidden: true }];
   if (!hasSameSource(current, definition)) {
@@ -215,8 +220,17 @@ function listScalingObstacles(comparison: Comparison): Reason[] {
   return [];
 }
 
-function planReplacement(comparison: Comparison, reasons: Reason[]): SentPlan {
-  const { id, current, definition, differences, policy, isObserved } = comparison;
+function describeReplacement(comparison: Comparison, reasons: Reason[]): Pick<AppPlan, 'isForSave' | 'hasSameSource'> {
+  const { current, definition, fieldChanges, isObserved } = comparison;
+  const [before, after] = [current, definition].map(({ labels }) => labels?.[sourceLabels.files]);
+  const isOnlyAboutFiles = fieldChanges.length === 0 && reasons.every(({ isAboutFiles }) => isAboutFiles);
+  return {
+    ...(isObserved('fileSaved') && { isForSave: true }),
+    ...(isOnlyAboutFiles && before !== undefined && before === after && { hasSameSource: true }),
+  };
+}
+
+function planReplacement({ id, current, definition, differences, policy }: Comparison, reasons: Reason[]): SentPlan {
   const texts = [...new Set(reasons.map(({ text }) => text))];
   const action = { ...createAction('replace', current, definition), reasons: texts };
   if (!reasons.some(({ isHidden }) => isHidden)) {
@@ -227,8 +241,7 @@ function planReplacement(comparison: Comparison, reasons: Reason[]): SentPlan {
   }
   const time: Difference = { path: `labels.${sourceLabels.time}`, kind: 'added', after: policy.now.toISOString() };
   const relabelled = forceNewTasks(definition, policy.now);
-  const plan: SentPlan = { id, change: 'update', differences: [...differences, time], action, definition: relabelled };
-  return isObserved('fileSaved') ? { ...plan, isForSave: true } : plan;
+  return { id, change: 'update', differences: [...differences, time], action, definition: relabelled };
 }
 
 function planSameTasks(comparison: Comparison): SentPlan {

@@ -88,4 +88,6 @@ export interface AppPlan extends AppChange {
   keptCode?: KeptCode;
   /** It is set if the tasks are replaced for a saved file, which outdates a deployment that is under way too. */
   isForSave?: true;
+  /** It is set if only the tasks' files are in doubt, while the definition and the files that git knows are the same. */
+  hasSameSource?: true;
 }

@@ -1,7 +1,7 @@
 /** Creates the folders for reports about failed tests, and removes those of earlier runs. */
 
 import { createHash } from 'node:crypto';
-import { appendFile, mkdir, readdir, rm, rmdir } from 'node:fs/promises';
+import { appendFile, mkdir, readdir, rm, rmdir, writeFile } from 'node:fs/promises';
 import { dirname, join, relative, resolve, sep } from 'node:path';
 import { systemCode } from '#support/errors';
 import { readTextIfExists } from '#support/files/file-io';
@@ -22,6 +22,8 @@ const indexFileOf = (folder: string, file: string) =>
 export async function createReportFolder(folder: string, file: string, name: string): Promise<string> {
   const parts = file.split(/[/\\]/).filter((part) => !['', '.', '..'].includes(part));
   const parent = join(folder, ...parts.map(folderName));
+  // A report must not count as an edit of an app that runs from the project's folder.
+  if (await mkdir(folder, { recursive: true })) await writeFile(join(folder, '.gitignore'), '*\n');
   await mkdir(parent, { recursive: true });
   for (let number = 1; ; number++) {
     const reportFolder = join(parent, number === 1 ? folderName(name) : `${folderName(name)}-${number}`);

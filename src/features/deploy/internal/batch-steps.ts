@@ -1,6 +1,7 @@
 // The steps of `deployBatch` in deploy.ts.
 
 import { isIdInGroup } from '#protocols/marathon/definition/path-id';
+import { sourceLabels } from '#protocols/marathon/source-labels';
 import type { GroupInput } from '#protocols/marathon/types';
 import { settleAll } from '#support/async/promises';
 import { DevclusterError, ifFound, messageOf } from '#support/errors';
@@ -15,6 +16,7 @@ import { mapDocumentApps } from '../../definitions/patches.ts';
 import { toAppDefinition } from '../../definitions/responses.ts';
 import { declaredVolumes } from '../../definitions/volumes.ts';
 import { withMaskedOutput } from '../../loading/masked-output.ts';
+import { recordBaselines } from '../../outdated/find.ts';
 import { forceNewTasks } from '../../planner/plan.ts';
 import { type ChangeRequest, emptyChange, type MarathonChange, toChange } from '../../rollout/change.ts';
 import { isFailedDeployment } from '../../rollout/deployment-error.ts';
@@ -33,12 +35,12 @@ interface CompletedChange {
 export async function runPrepareJobs(run: BatchRun): Promise<void> {
   const { context, destination, request, options, batch, keptIds } = run;
   const { cluster } = destination;
-  const { definitions, local, forcedJobs } = request;
+  const { definitions, local, forcedJobs, sameSourceIds } = request;
   if (!cluster || !local?.prepare?.length) return;
   const { prepareApps } = await import('../../jobs/prepare.ts');
   const { timeoutSeconds, watch } = options;
   const jobSignal = watch?.jobSignal ?? context.signal;
-  const jobOptions = { local, forcedJobs, keptIds, timeoutSeconds, jobSignal, jobWatch: watch?.jobs };
+  const jobOptions = { local, forcedJobs, keptIds, sameSourceIds, timeoutSeconds, jobSignal, jobWatch: watch?.jobs };
   await withMaskedOutput(context, definitions, (masked) =>
     prepareApps(masked, { ...destination, cluster }, batch, jobOptions),
   );
@@ -63,6 +65,17 @@ export async function stopRestartedApps({ context, destination, request, options
     await runDeployment({ ...context, signal }, destination, deployment, { ...options, stayUpMs: 0 });
   };
   await settleAll(ids.map(stop));
+}
+
+/** Records what the batch's new tasks have started from, before a later job can write their files. */
+export async function recordNewTasks({ context, destination, request, options, batch }: BatchRun): Promise<void> {
+  // Under `--watch`, a compiler often writes a program while its app is starting.
+  if (options.watch || context.signal.aborted) return;
+  const isChanged = (id: string) => request.changes?.find((each) => each.id === id)?.action.kind !== 'keep';
+  const ids = allApps(batch).flatMap(({ id, definition }) =>
+    definition.labels?.[sourceLabels.folder] && isChanged(id) ? id : [],
+  );
+  if (ids.length > 0) await recordBaselines(context, destination.cluster, ids);
 }
 
 const listIds = (batch: BatchRun['batch']): string[] => allApps(batch).map(({ id }) => id);

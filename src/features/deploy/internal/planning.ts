@@ -253,6 +253,7 @@ export async function summarizePlan(
     protectedIds,
     inputs: new Map(plans.flatMap(({ id, inputs }) => (inputs ? [[id, inputs]] : []))),
     keptIds: plans.flatMap(({ id, keepsOutsideChange }) => (keepsOutsideChange ? id : [])),
+    sameSourceIds: plans.flatMap(({ id, hasSameSource }) => (hasSameSource ? id : [])),
     outdatedIds: plans.flatMap(({ id, isForSave }) => (isForSave ? id : [])),
     changes: changes.map((change) => withDataOutcome(change, losses)),
     losses,

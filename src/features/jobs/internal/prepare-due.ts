@@ -23,6 +23,7 @@ export async function isDue(
   if (inputs.isKept && success.state.untaggedApp === present.untaggedApp) present.app = success.state.app;
   // The output has changed the app's labels too, so this comes before the comparison with the running app.
   if (files && hasOnlyOutputChanged(files)) return hasStateChanged(success.state, { ...present, files: undefined });
+  if (files && inputs.hasSameSource) return hasStateChanged(success.state, present);
   // Recorded output changes the labels as well, which doesn't count while the app runs as the jobs' deployment left it.
   const earlierLabels = files && success.state.labelsBeforeOutput;
   if ((await inputs.isAppChanging()) && (!earlierLabels || (await inputs.isAppChanging(earlierLabels)))) return true;

@@ -33,6 +33,7 @@ export interface PrepareInputs {
   /** Whether the app runs the project's files without a commit's label, so that only a hash can show a new migration. */
   mayRunUnversionedFiles: boolean;
   isKept: boolean;
+  hasSameSource?: boolean | undefined;
   /** Whether the deployment creates or changes the app, or would do so with these labels in place of devcluster's. */
   isAppChanging(devclusterLabels?: object): Promise<boolean>;
   fetchData(): Promise<DataState>;
@@ -58,6 +59,8 @@ interface PreparedApp {
   commands: readonly (readonly string[])[];
   /** Whether the app stays as it runs, even if that differs from its definition. */
   isKept: boolean;
+  /** Whether the app gets new tasks from the same source. */
+  hasSameSource?: boolean;
 }
 
 export function createInputs(
@@ -73,6 +76,7 @@ export function createInputs(
   return {
     mayRunUnversionedFiles: namesFolder && !commitOf(definition),
     isKept,
+    hasSameSource: app.hasSameSource,
     async isAppChanging(devclusterLabels) {
       if (isKept) return false;
       const userLabels = Object.fromEntries(labels.filter(([key]) => !isDevclusterLabel(key)));
@@ -82,12 +86,13 @@ export function createInputs(
       return !current || differencesOf(removeLiveFields(current, desired), desired, parentOf(definition.id)).length > 0;
     },
     fetchData: () => fetchDataState(context, destination, app),
-    readFiles: async () => (runsFromFolder ? readProjectFiles(context, app) : undefined),
+    readFiles: async () => (runsFromFolder ? readProjectFiles(context, folder) : undefined),
     async readState({ data, volumes }, files) {
       const secrets = await openSecretStore(context, destination.name).list();
       const untagged = withoutProvenance(definition, listBuiltImages(definition));
       const untaggedApp = hashJson([hashApp(untagged, secrets), untagged.labels?.[sourceLabels.image]]);
-      return { app: hashApp(definition, secrets), untaggedApp, files: files && hashFiles(files), data, volumes };
+      const hashes = files && { files: hashFiles(files), programs: hashPrograms(app, files) };
+      return { app: hashApp(definition, secrets), untaggedApp, ...hashes, data, volumes };
     },
     addOutput(state, before, after) {
       const changed = listChangedFiles(before, after).map((path) => join(folder, path));
@@ -100,6 +105,18 @@ export function createInputs(
 }
 
 const hashFiles = (files: FileStates): string => hashJson([...files].map((file) => file.join('\0')).sort());
+
+/** Hashes the programs of an app and its jobs that git ignores, if there are any. */
+function hashPrograms(
+  { definition, folder, startsInFolder, commands }: PreparedApp,
+  files: FileStates,
+): string | undefined {
+  const toLine = (command: readonly string[]) =>
+    [...(startsInFolder ? [['cd', folder]] : []), command].map(formatShellLine).join(' && ');
+  const jobs = commands.map((command) => ({ ...definition, cmd: toLine(command) }));
+  const paths = listPrograms([definition, ...jobs], folder, files);
+  return paths.length > 0 ? hashJson(paths.sort().map((path) => [path, hashProgram(join(folder, path))])) : undefined;
+}
 
 /** Returns a test for the apps that an app's jobs need: the catalog's entries and its `dependencies`. */
 export function selectDependencies(batch: Batch, id: string): (other: { id: string }) => boolean {
@@ -124,10 +141,10 @@ async function fetchDataState(
   return { ...state, data: { ...state.data, ...upcomingIds } };
 }
 
-/** Reads the files that git doesn't ignore, and the ignored programs of the app and its jobs. Without git, it returns undefined. */
+/** Reads the files that git doesn't ignore, whether they are committed or not. Without git, it returns undefined. */
 async function readProjectFiles(
   { progress, testFiles }: OperationContext,
-  { definition, folder, startsInFolder, commands }: PreparedApp,
+  folder: string,
 ): Promise<FileStates | undefined> {
   const git = await readGitInfo(folder).catch((error: unknown) => {
     publishIgnoredError(error);
@@ -137,10 +154,5 @@ async function readProjectFiles(
   });
   const files = new Map(git && (await omitTestFiles(git, testFiles).readFiles?.()));
   // A folder that an outer repository ignores seems to have no files.
-  if (files.size === 0) return undefined;
-  const toLine = (command: readonly string[]) =>
-    [...(startsInFolder ? [['cd', folder]] : []), command].map(formatShellLine).join(' && ');
-  const runners = [definition, ...commands.map((command) => ({ ...definition, cmd: toLine(command) }))];
-  const programs = new Set(runners.flatMap((each) => listPrograms(each, folder, files)));
-  return new Map([...files, ...[...programs].map((path) => [path, hashProgram(join(folder, path)) ?? ''] as const)]);
+  return files.size > 0 ? files : undefined;
 }

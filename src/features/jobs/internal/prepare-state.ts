@@ -21,6 +21,8 @@ export interface PrepareState extends DataState {
   untaggedApp?: string;
   /** A hash of the files that the jobs run from; undefined if they run from none, or these can't be compared. */
   files?: string | undefined;
+  /** A hash of the programs among those files that git ignores, if there are any. */
+  programs?: string | undefined;
   /** If `files` includes output of the jobs, devcluster's labels of the app, which describe the files without it. */
   labelsBeforeOutput?: Record<string, unknown>;
 }
@@ -105,6 +107,7 @@ export function hasStateChanged(recorded: PrepareState, present: PrepareState): 
     present.volumes.some(isRecreated) ||
     recorded.app !== present.app ||
     (present.files !== undefined && recorded.files !== present.files) ||
+    (present.programs !== undefined && recorded.programs !== present.programs) ||
     Object.entries(present.data).some(isNew)
   );
 }

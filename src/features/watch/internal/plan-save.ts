@@ -34,6 +34,7 @@ import {
   watchConfiguredSources,
   watchImageInputs,
   watchPlannedSources,
+  watchPrograms,
 } from './watched-sources.ts';
 
 /** What the planning keeps between saves. */
@@ -96,6 +97,7 @@ export async function planSave(
     deployedInputs,
     earlierChangedIds: planner.changedIds,
     async findLiveVersions(loaded) {
+      await watchPrograms(planner, loaded, startedAt);
       liveApps = await selectLiveApps(planner, loaded, isolation);
       builtImages = listImagesOfBuilds(loaded.imageSet);
       return mapValues(liveApps, ({ fields }) => fields.version);

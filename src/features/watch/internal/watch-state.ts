@@ -52,7 +52,7 @@ export function createWatch(
 ): Watch {
   const signal = AbortSignal.any([context.signal, stop.signal]);
   const { env, progress } = context;
-  const selection: FileSelection = { live: createLiveState(), copies: new Map() };
+  const selection: FileSelection = { live: createLiveState(), copies: new Map(), programs: new Set() };
   const watch: Watch = {
     destination,
     front,

@@ -1,6 +1,6 @@
-// Chooses the files and folders whose changes count as saves. Those that git ignores only count in a live folder, or if
-// a `COPY` names them.
-import { statSync } from 'node:fs';
+// Chooses the files and folders whose changes count as saves. Those that git ignores only count in a live folder, if
+// a `COPY` names them, or if an app runs them.
+import { existsSync, statSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { valueOr } from '#support/errors';
 import { folderContains } from '#support/files/links';
@@ -16,6 +16,8 @@ export interface FileSelection {
   live: LiveState;
   /** What each image copies, by its context and its Dockerfile. */
   copies: Map<string, Copies>;
+  /** The ignored programs of the apps, with the folders that lead to them. A compiler may delete them for a moment, so they stay. */
+  programs?: Set<string>;
 }
 
 /** The sources that an image's `COPY` and `ADD` name. */
@@ -45,6 +47,7 @@ export function selectWatched(selection: FileSelection, paths: readonly string[]
   for (const path of withoutIgnored(paths.filter((each) => !watched.has(each)))) watched.add(path);
   const ignored = paths.filter((path) => !watched.has(path));
   for (const path of selectCopied(selection, ignored)) watched.add(path);
+  for (const path of ignored) if (selection.programs?.has(path) && existsSync(path)) watched.add(path);
   return paths.filter((path) => watched.has(path));
 }
 

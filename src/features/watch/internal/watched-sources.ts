@@ -2,9 +2,11 @@
 
 import { readdirSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import { sourceLabels } from '#protocols/marathon/source-labels';
 import { valueOr } from '#support/errors';
 import type { FileWatch } from '#support/files/file-watch';
 import { isOpenPipe, resolveUserPath } from '#support/files/text-file';
+import { fallBackTo } from '#support/ignored-errors';
 import { unreadableFileOf } from '../../../config/find.ts';
 import { type ConfigSources, findFile } from '../../../config/load.ts';
 import type { Build } from '../../../config/types.ts';
@@ -12,13 +14,15 @@ import type { ImageSource } from '../../builds/image.ts';
 import { type PathRule, parsePathRule } from '../../builds/path-rules.ts';
 import { mentionsFolder } from '../../checkout/named-paths.ts';
 import type { OperationContext } from '../../context.ts';
-import type { Definitions } from '../../definitions/definition.ts';
+import { allApps, type Definitions } from '../../definitions/definition.ts';
 import { folderOf } from '../../definitions/local-settings.ts';
 import type { PlanOptions } from '../../deploy/types.ts';
+import type { DesiredFiles } from '../../loading/load.ts';
+import { listPrograms } from '../../outdated/programs.ts';
 import type { Destination } from '../../targets/destination.ts';
 import { type FileSelection, listNamedPaths, readCopies, toCopiesKey } from './watched-files.ts';
 
-export interface WatchedSources extends Pick<FileSelection, 'copies'> {
+export interface WatchedSources extends Pick<FileSelection, 'copies' | 'programs'> {
   files: FileWatch;
   /** The definitions and devcluster.yml. */
   definitionFiles: Set<string>;
@@ -97,4 +101,22 @@ export function watchPlannedSources(
     if (sources && mentionsFolder(sources, [apps, groups])) writableFolders.add(sources);
   }
   files.add([...writableFolders], since);
+}
+
+/** Watches the programs that apps run from their folders although git ignores them, as the planner compares those too. */
+export async function watchPrograms(
+  { files, programs }: WatchedSources,
+  { definitions, imageSet }: DesiredFiles,
+  since: Date,
+): Promise<void> {
+  for (const { id, definition } of definitions.flatMap(allApps)) {
+    const folder = definition.labels?.[sourceLabels.folder];
+    const listed = folder && (await imageSet.git(folder).then((git) => git.readFiles?.(), fallBackTo(undefined)));
+    if (!folder || !listed) continue;
+    const paths = new Set(listPrograms([{ ...definition, id }], folder, new Map(listed)));
+    for (const path of paths) if (dirname(path) !== '.') paths.add(dirname(path));
+    const added = new Set([...paths].map((path) => join(folder, path)).filter((path) => !programs?.has(path)));
+    for (const path of added) programs?.add(path);
+    if (added.size > 0) files.reselect((path) => added.has(path), since);
+  }
 }
