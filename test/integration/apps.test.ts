@@ -487,12 +487,11 @@ describe.skipIf(skippedWithout('git', "git's failures"))('an app that runs from 
     expect(await taskOf('/owned')).not.toBe(before);
   });
 
-  it('stays outside git, with a warning that -q does not hide', async () => {
+  it('is restarted by each deployment outside git', async () => {
     const file = await writeApp('unversioned');
     await workspace.run('deploy', file, '--json').json();
     const before = await taskOf('/unversioned');
-    const { stderr } = await workspace.run('deploy', file, '-q');
-    expect(stderr).toMatch(/^warning: If you changed files.*restart-app \/unversioned/);
-    expect(await taskOf('/unversioned')).toBe(before);
+    await workspace.run('deploy', file, '--json').json();
+    expect(await taskOf('/unversioned')).not.toBe(before);
   });
 });

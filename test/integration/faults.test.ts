@@ -248,18 +248,18 @@ describe('stop and start', { tags: ['release'] }, () => {
       await expect.poll(async () => (await workspace.run('apps')).stdout, { interval: 250 }).toMatch(/\/sick: /);
       const { code, stderr } = await workspace.run('start', '-q', '--timeout', timeoutUnderTest('3600'));
       expect({ code, stderr }).toEqual({
-        code: 0,
-        stderr: expect.stringMatching(/^warning: \/sick is not back: unhealthy/),
+        code: 7,
+        stderr: expect.stringMatching(/^error: \/sick is not back: unhealthy/),
       });
     });
 
-    it('warns about an app that does not return, and still exits with 0', async () => {
+    it('fails if an app does not return', async () => {
       await startSlowApp(1);
       await writeFile(join(workspace.folder, 'broken'), '');
       const { code, stderr } = await workspace.run('restart', '-q');
       expect({ code, stderr }).toEqual({
-        code: 0,
-        stderr: expect.stringMatching(/^warning: \/slow is not back: .*127/),
+        code: 7,
+        stderr: expect.stringMatching(/^error: \/slow is not back: .*127/),
       });
     });
   });

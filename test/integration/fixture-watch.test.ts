@@ -37,13 +37,12 @@ const driver = `
 /** It leaves an app behind, which the next rerun must not see. */
 const testFile = `
   import { joinCluster } from 'devcluster';
-  import { expect, inject, test } from 'vitest';
+  import { inject, test } from 'vitest';
   const cluster = await joinCluster({ run: inject('devclusterRun') });
   test('apps', async ({ task }) => {
     await cluster.reset();
     task.meta.apps = {};
-    for (const { id, labels } of await cluster.marathon.apps()) {
-      expect(labels).toEqual({});
+    for (const { id } of await cluster.marathon.apps()) {
       const { tasks } = await cluster.waitFor(id, { timeoutMs: ${deadlineMs} });
       task.meta.apps[id] = { text: await (await fetch(await cluster.url(id))).text(), task: tasks[0].id };
     }

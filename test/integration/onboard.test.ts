@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { describe, expect, onTestFinished } from 'vitest';
 import { skipped, skippedWithout } from '../support/skipped.ts';
 import { noTerminal, openTerminal } from '../support/terminal.ts';
+import { observeTasks } from '../support/twelve-apps.ts';
 import { it } from './fixture.ts';
 import { createContainerCheck, sleepAfter } from './health-checks.ts';
 import { plainApp } from './volume-apps.ts';
@@ -156,25 +157,20 @@ describe('onboarding again', { tags: ['release'] }, () => {
     await write('pod.json', { id: '/pod', containers: [{ ...container, healthCheck: createContainerCheck() }] });
   };
 
-  it("names the apps and pods with a secret's old value until they are restarted", async ({ workspace }) => {
+  it("restarts the apps and pods with a secret's old value, and no others", async ({ workspace }) => {
     await writeProjectWithSecret(workspace, false);
     const first = await workspace.with({ env: { THE_KEY: 'wrong-key' } }).spawn('onboard', '--yes');
     expect(first.code, first.stderr).toBe(0);
     expect.soft(first.stderr).not.toMatch(/nothing to change|unchanged|stays as it is|restart-app/i);
 
     const shell = workspace.with({ env: { THE_KEY: 'right-key' } });
-    const listRestarts = async (...args: string[]) => (await shell.spawn(...args)).stderr.match(/restart-app \/\w+/g);
-    expect(await listRestarts('onboard', '--yes')).toEqual(['restart-app /web', 'restart-app /pod']);
-    await shell.run('restart-app', '/web', '--json').json();
-    expect(await listRestarts('up')).toEqual(['restart-app /pod']);
+    const observe = (...args: string[]) => observeTasks(shell, () => shell.spawn(...args, '--json').json());
+    expect(await observe('onboard', '--yes')).toEqual({ started: ['/pod', '/web'], ended: ['/pod', '/web'] });
 
-    // Storing the same value again doesn't make the restarted app outdated.
+    // Storing the same value again doesn't make an app outdated.
     await writeFile(join(workspace.folder, '.env'), 'KEY=right-key');
     await shell.run('secret', 'import', '.env', '--json').json();
-    const outdatedSecrets = [{ app: '/pod', secrets: ['KEY'] }];
-    expect(await shell.spawn('onboard', '--yes', '--json').json()).toMatchObject({ ok: true, outdatedSecrets });
-    await shell.run('restart-app', '/pod', '--json').json();
-    expect(await listRestarts('up')).toBeNull();
+    expect(await observe('up')).toEqual({ started: [], ended: [] });
   });
 
   const stopAtSecret = async (workspace: Workspace) => {

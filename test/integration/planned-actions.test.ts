@@ -5,7 +5,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe } from 'vitest';
 import { httpJson } from '#support/http/client';
-import { drawProject } from '../support/deployment-steps/project.ts';
+import { clusterSettings, drawProject } from '../support/deployment-steps/project.ts';
 import { listSeeds, runRandomSteps } from '../support/deployment-steps/steps.ts';
 import { skippedWithout } from '../support/skipped.ts';
 import { it } from './fixture.ts';
@@ -13,7 +13,9 @@ import { runInProcess } from './in-process.ts';
 import type { Workspace } from './workspace.ts';
 
 async function runSeed(workspace: Workspace, seed: number): Promise<void> {
-  await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json();
+  // The project's servers must run before its first step, which may be `deploy`.
+  writeFileSync(join(workspace.folder, 'devcluster.yml'), JSON.stringify(clusterSettings));
+  await workspace.run('up', '--json').json();
   const { MARATHON_URL: url } = await workspace.run('env', '--json').json<{ MARATHON_URL: string }>();
   const origin = { folder: join(workspace.folder, 'shop'), environment: workspace.environment };
   const jobLog = join(workspace.folder, 'job-runs');

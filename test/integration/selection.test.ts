@@ -29,12 +29,13 @@ it.skipIf(noGit)('ids start only the apps that are needed, and change no other',
   const action = { kind: 'create', instances: { before: 0, after: 1 }, reasons: [], dependsOnBuild: false };
   expect(changes).toEqual([{ id: '/shop/cart', change: 'create', differences: [], action }]);
 
+  // All apps run from the folder of the saved file.
   const rest = await observe('up');
-  expect([rest.started.length, rest.ended]).toEqual([9, []]);
-  appendFileSync(join(folder, 'web/serve'), '# edited\n');
-  expect(await observe('up')).toEqual({ started: ['/shop/web'], ended: ['/shop/web'] });
+  expect([rest.started.length, rest.ended]).toEqual([11, ['/infra/db', '/shop/api']]);
   // /shop/cart has come with its group, and is now sent alone.
   expect(await observe('up', '/shop/cart')).toEqual({ started: [], ended: [] });
+  appendFileSync(join(folder, 'web/serve'), '# edited\n');
+  expect(await observe('up', '/shop/web')).toEqual({ started: neededIds, ended: neededIds });
 
   await shell.run('remove', '/shop/mail', '--json').json();
   for (const command of ['status', 'start', 'logs'])

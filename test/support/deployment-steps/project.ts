@@ -46,6 +46,13 @@ export interface Desired extends Settings {
   source: Source | undefined;
 }
 
+/** Marathon refuses any other role than its own in a group that doesn't enforce it. */
+export const clusterSettings = {
+  nodes: 1,
+  samples: false,
+  components: { marathon: { flags: { mesos_role: 'prod' } } },
+};
+
 export const groupFile = 'definitions/group.json';
 /** The values are few, so that earlier states recur. */
 export const values = ['one', 'two', 'six'];
@@ -99,11 +106,8 @@ export function drawProject(folder: string, seed: number, sources: readonly Sour
     ...Object.fromEntries(listTextFiles(project).map((file) => [file, 'one'])),
     'image/Dockerfile': 'FROM scratch\nCOPY code /\n',
     'devcluster.yml': {
-      nodes: 1,
-      samples: false,
+      ...clusterSettings,
       apps: project.files,
-      // Marathon refuses any other role in a group that doesn't enforce it.
-      components: { marathon: { flags: { mesos_role: 'prod' } } },
       ...(job && { prepare: [{ app: '/web', run: job }] }),
     },
   };
