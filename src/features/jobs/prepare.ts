@@ -79,7 +79,7 @@ export async function prepareApps(
       jobWatch?.reportSuccess(id, lastLine);
       const after = filesBefore && (await inputs.readFiles());
       const finalState = after ? inputs.addOutput(state, filesBefore, after) : state;
-      await record.recordSuccess(commands, inputs.addBuiltPrograms(finalState, after));
+      await record.recordSuccess(commands, finalState);
       // `deploy --watch` needn't guess at output that is recorded.
       if (after) jobWatch?.recordRun(id, { folder, before: finalState === state ? filesBefore : after, after });
     };

@@ -12,17 +12,13 @@ const maxModules = 2000;
 const templateName = /\.(html|css|hbs|ejs|erb)$/;
 const compiledTestName = /[.-](test|spec)\.(d\.)?[cm]?[jt]s$/;
 
-/** Whether the command of an app or a job runs a known compiler. */
-export const runsCompiler = (app: object): boolean =>
-  listCommandPaths(app as CommandFields, readPackageScript).compiles;
-
 /**
- * Lists the ignored programs in the command of an app or a job, with their modules. One that compiles them has none.
+ * Lists the ignored programs in the commands of apps or jobs, with their modules. There are none if one of those compiles.
  * @param files the files that git doesn't ignore; their paths are relative to the folder, like those of the result
  */
-export function listPrograms(app: object, folder: string, files: ReadonlyMap<string, string>): string[] {
-  const { programs, compiles } = listCommandPaths(app as CommandFields, readPackageScript);
-  if (compiles) return [];
+export function listPrograms(runners: readonly object[], folder: string, files: ReadonlyMap<string, string>): string[] {
+  const commands = runners.map((each) => listCommandPaths(each as CommandFields, readPackageScript));
+  const programs = commands.some(({ compiles }) => compiles) ? [] : commands.flatMap((each) => each.programs);
   const isIgnoredFile = (path: string) =>
     !files.has(path) && valueOr(() => statSync(join(folder, path)).isFile(), false);
   const withModules = (program: string) => {
@@ -62,5 +58,4 @@ function listModules(folder: string, top: string): string[] {
   return modules;
 }
 
-export const isModuleName = (path: string) =>
-  (isProgramName(path) || templateName.test(path)) && !compiledTestName.test(path);
+const isModuleName = (path: string) => (isProgramName(path) || templateName.test(path)) && !compiledTestName.test(path);

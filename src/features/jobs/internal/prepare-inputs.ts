@@ -21,7 +21,7 @@ import { allApps } from '../../definitions/definition.ts';
 import { type Batch, listDependencies } from '../../definitions/deployment-order.ts';
 import { removeLiveFields } from '../../definitions/live-fields.ts';
 import type { WorkloadDefinition } from '../../definitions/shape.ts';
-import { hashProgram, listPrograms, runsCompiler } from '../../outdated/programs.ts';
+import { hashProgram, listPrograms } from '../../outdated/programs.ts';
 import { withoutProvenance } from '../../planner/inputs.ts';
 import { openSecretStore } from '../../secrets/cluster-secrets.ts';
 import type { ClusterDestination } from '../../targets/destination.ts';
@@ -45,8 +45,6 @@ export interface PrepareInputs {
    * matches .gitignore, whereas any other may have been saved by the user.
    */
   addOutput(state: PrepareState, before: FileStates, after: FileStates): PrepareState;
-  /** Takes the present programs for the jobs' output if one of them compiles. Otherwise the user may have rebuilt them. */
-  addBuiltPrograms(state: PrepareState, files: FileStates | undefined): PrepareState;
 }
 
 interface PreparedApp {
@@ -96,8 +94,6 @@ export function createInputs(
       const hashes = files && { files: hashFiles(files), programs: hashPrograms(app, files) };
       return { app: hashApp(definition, secrets), untaggedApp, ...hashes, data, volumes };
     },
-    addBuiltPrograms: (state, files) =>
-      files && listJobs(app).some(runsCompiler) ? { ...state, programs: hashPrograms(app, files) } : state,
     addOutput(state, before, after) {
       const changed = listChangedFiles(before, after).map((path) => join(folder, path));
       // If any other file has changed, the jobs are due anyway.
@@ -110,17 +106,16 @@ export function createInputs(
 
 const hashFiles = (files: FileStates): string => hashJson([...files].map((file) => file.join('\0')).sort());
 
-/** Describes each job as an app with the job's command. */
-function listJobs({ definition, folder, startsInFolder, commands }: PreparedApp): object[] {
-  const start = startsInFolder ? [['cd', folder]] : [];
-  return commands.map((command) => ({ ...definition, cmd: [...start, command].map(formatShellLine).join(' && ') }));
-}
-
 /** Hashes the programs of an app and its jobs that git ignores, if there are any. */
-function hashPrograms(app: PreparedApp, files: FileStates): string | undefined {
-  const { definition, folder } = app;
-  const paths = [definition, ...listJobs(app)].flatMap((each) => listPrograms(each, folder, files)).sort();
-  return paths.length > 0 ? hashJson(paths.map((path) => [path, hashProgram(join(folder, path))])) : undefined;
+function hashPrograms(
+  { definition, folder, startsInFolder, commands }: PreparedApp,
+  files: FileStates,
+): string | undefined {
+  const toLine = (command: readonly string[]) =>
+    [...(startsInFolder ? [['cd', folder]] : []), command].map(formatShellLine).join(' && ');
+  const jobs = commands.map((command) => ({ ...definition, cmd: toLine(command) }));
+  const paths = listPrograms([definition, ...jobs], folder, files);
+  return paths.length > 0 ? hashJson(paths.sort().map((path) => [path, hashProgram(join(folder, path))])) : undefined;
 }
 
 /** Returns a test for the apps that an app's jobs need: the catalog's entries and its `dependencies`. */

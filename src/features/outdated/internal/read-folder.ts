@@ -32,7 +32,7 @@ export async function readFolderState(
     isTracked: (path) => !untracked.has(path),
     isSettings: (path) => settings.has(path),
     hasChangedSince: (path, time) => (statsOf(folder, path)?.ctimeMs ?? 0) > time,
-    listPrograms: () => listPrograms(app, folder, files),
+    listPrograms: () => listPrograms([app], folder, files),
     hashProgram: (path) => hashProgram(join(folder, path)),
   };
 }

@@ -1,7 +1,7 @@
 // Chooses the files and folders whose changes count as saves. Those that git ignores only count in a live folder, if
 // a `COPY` names them, or if an app runs them.
 import { existsSync, statSync } from 'node:fs';
-import { dirname, join, relative } from 'node:path';
+import { join, relative } from 'node:path';
 import { valueOr } from '#support/errors';
 import { folderContains } from '#support/files/links';
 import type { ImageSource } from '../../builds/image.ts';
@@ -9,7 +9,6 @@ import { readCopySources, readDockerignore } from '../../builds/image-inputs.ts'
 import { unresolved } from '../../builds/interpolate.ts';
 import { type PathRule, parsePathRule } from '../../builds/path-rules.ts';
 import { withoutIgnored } from '../../checkout/ignored.ts';
-import { isModuleName } from '../../outdated/programs.ts';
 import { findLiveFolder, isFolder, type LiveBuild } from './live-folders.ts';
 import type { LiveState } from './live-state.ts';
 
@@ -48,15 +47,8 @@ export function selectWatched(selection: FileSelection, paths: readonly string[]
   for (const path of withoutIgnored(paths.filter((each) => !watched.has(each)))) watched.add(path);
   const ignored = paths.filter((path) => !watched.has(path));
   for (const path of selectCopied(selection, ignored)) watched.add(path);
-  for (const path of ignored) if (selection.programs && isCompilerOutput(selection.programs, path)) watched.add(path);
+  for (const path of ignored) if (selection.programs?.has(path) && existsSync(path)) watched.add(path);
   return paths.filter((path) => watched.has(path));
-}
-
-/** Whether a path is a known program, or a new module or folder beside one. A missing program would only break its app. */
-function isCompilerOutput(programs: ReadonlySet<string>, path: string): boolean {
-  const isInOutputFolder = (each: string): boolean =>
-    each !== '/' && (programs.has(each) || isInOutputFolder(dirname(each)));
-  return isInOutputFolder(path) && (isFolder(path) || (existsSync(path) && (programs.has(path) || isModuleName(path))));
 }
 
 /** Selects the paths in live folders, except for those that Docker ignores, which git then decides about. */

@@ -8,6 +8,7 @@ import type { FileWatch } from '#support/files/file-watch';
 import { isOpenPipe, resolveUserPath } from '#support/files/text-file';
 import { fallBackTo } from '#support/ignored-errors';
 import { formatShellLine } from '#support/processes/shell-quoting';
+import { normalizeId } from '#protocols/marathon/definition/path-id';
 import { unreadableFileOf } from '../../../config/find.ts';
 import { type ConfigSources, findFile } from '../../../config/load.ts';
 import type { Build } from '../../../config/types.ts';
@@ -19,7 +20,7 @@ import { allApps, type Definitions } from '../../definitions/definition.ts';
 import { folderOf } from '../../definitions/local-settings.ts';
 import type { PlanOptions } from '../../deploy/types.ts';
 import type { DesiredFiles } from '../../loading/load.ts';
-import { listPrograms, runsCompiler } from '../../outdated/programs.ts';
+import { listPrograms } from '../../outdated/programs.ts';
 import type { Destination } from '../../targets/destination.ts';
 import { type FileSelection, listNamedPaths, readCopies, toCopiesKey } from './watched-files.ts';
 
@@ -110,16 +111,19 @@ export async function watchPrograms(
   { definitions, imageSet }: DesiredFiles,
   since: Date,
 ): Promise<void> {
-  // A job that compiles runs after each save anyway, and its output would start it again.
+  const apps = definitions.flatMap(allApps);
   const start = formatShellLine(['cd', folderOf(imageSet.context, imageSet.local)]);
-  if (imageSet.local?.prepare?.some(({ run }) => runsCompiler({ cmd: `${start}; ${[run].flat().join(' ')}` }))) return;
-  for (const { definition } of definitions.flatMap(allApps)) {
+  for (const { id, definition } of apps) {
     const folder = definition.labels?.[sourceLabels.folder];
+    const neighbourIds = apps.flatMap((app) => (app.definition.labels?.[sourceLabels.folder] === folder ? app.id : []));
+    // A job that compiles runs after each save in its folder anyway, and its output would start it again.
+    const jobs = (imageSet.local?.prepare ?? [])
+      .filter(({ app }) => neighbourIds.includes(normalizeId(app)))
+      .map(({ run }) => ({ cmd: `${start}; ${[run].flat().join(' ')}` }));
     const listed = folder && (await imageSet.git(folder).then((git) => git.readFiles?.(), fallBackTo(undefined)));
     if (!folder || !listed) continue;
-    const paths = new Set(listPrograms(definition, folder, new Map(listed)));
-    const isOutputFolder = (path: string) => path !== '.' && !listed.some(([file]) => file.startsWith(`${path}/`));
-    for (const path of paths) if (!paths.has(dirname(path)) && isOutputFolder(dirname(path))) paths.add(dirname(path));
+    const paths = new Set(listPrograms([{ ...definition, id }, ...jobs], folder, new Map(listed)));
+    for (const path of paths) if (dirname(path) !== '.') paths.add(dirname(path));
     const added = new Set([...paths].map((path) => join(folder, path)).filter((path) => !programs?.has(path)));
     for (const path of added) programs?.add(path);
     if (added.size > 0) files.reselect((path) => added.has(path), since);
