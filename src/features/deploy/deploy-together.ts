@@ -46,7 +46,7 @@ async function retryInOrder(
   const earlierApps = listAppsBeforeJob(request.definitions, app, request.local).join(', ');
   if (!earlierApps) throw error;
   context.progress.warn(
-    `\`prepare\` of ${app} has failed, so it runs again after ${earlierApps}, as in \`up\`. If it needs one of these, add that to the app's \`dependencies\`.`,
+    `\`prepare\` of ${app} has failed, so it runs again after ${earlierApps}. If it needs one of these, add that to the app's \`dependencies\`.`,
   );
   const local = { ...request.local, prepare: await reopenJobs(context, destination, request) };
   return deployDefinitions(context, destination, { ...request, local }, options).catch((second: unknown) => {
