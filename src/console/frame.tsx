@@ -1,9 +1,8 @@
 import { effect } from '@preact/signals';
-import { urgentWorkloads } from './data/attention.ts';
 import { drafts } from './data/drafts.ts';
 import { type Connection, connection } from './data/live.ts';
 import { route } from './data/router.ts';
-import { cluster, deployments, isChecking, loaded, workloads } from './data/store.ts';
+import { cluster, deployments, isChecking, loaded, urgentWorkloads, workloads } from './data/store.ts';
 import { nodeServing, outageOf } from './model/cluster.ts';
 import { type Route, sectionTitles } from './model/routes.ts';
 import { ActivityPage } from './pages/activity.tsx';
@@ -226,7 +225,9 @@ function formatTitlePrefix(failingApps: number): string {
 
 // The title and icon of the tab also show whether something needs attention, for when it is in the background.
 effect(() => {
-  const failingCount = workloads.value.filter(({ condition }) => ['crashing', 'unhealthy'].includes(condition)).length;
+  const failingCount = workloads.value.filter(({ condition }) =>
+    ['crashing', 'unhealthy', 'outdated'].includes(condition),
+  ).length;
   const name = cluster.value?.target ?? cluster.value?.name ?? 'devcluster';
   document.title = `${formatTitlePrefix(failingCount)}${titleOf(route.value)} · ${name}`;
   const color = chooseIconColor(failingCount);

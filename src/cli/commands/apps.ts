@@ -13,6 +13,7 @@ import {
 } from '../status/app-cells.ts';
 import { type AppRow, fetchAppRows, toAppDocument } from '../status/app-rows.ts';
 import { formatIncidentReport } from '../status/incident-report.ts';
+import { stateStyles } from '../status/state-style.ts';
 import { formatDiagnoses } from '../status/text.ts';
 import type { Style } from '../table/spec.ts';
 import { fitsWindow, formatTable } from '../terminal/table.ts';
@@ -86,26 +87,27 @@ function buildRows(apps: readonly AppRow[], withTasks: boolean, style: Style, is
   return [heading, ...rows];
 }
 
-function appRow({ document: app, state, url, lostNodes }: AppRow, style: Style): string[] {
+function appRow({ document: app, state, url }: AppRow, style: Style): string[] {
   const { counts, hasHealthChecks, isCertain } = state;
   const count = formatInstanceCount(state);
   const health = isCertain ? formatAppHealth(app, style) : 'unknown';
   const isRunning = (task: ListedTask) => task.state === 'TASK_RUNNING';
   const addresses = app.tasks
     .filter(({ state, ports }) => state !== 'TASK_UNREACHABLE' && ports.length > 0)
-    // Marathon lists the tasks of a lost node as running until Mesos notices the loss.
-    .filter(({ node = '' }) => !lostNodes?.has(node))
+    .filter(({ id }) => !state.unseenTaskIds.includes(id))
     .sort((a, b) => Number(isRunning(b)) - Number(isRunning(a)))
     .map(({ host, ports }) => `${host}:${ports[0]}`);
-  const deploying = app.deployments.length > 0 ? style.yellow('deploying') : '';
+  const notes = [
+    app.pod && style.dim('pod'),
+    state.state !== 'running' && style[stateStyles[state.state].color](state.state),
+    app.deployments.length > 0 && state.state !== 'deploying' && style.yellow('deploying'),
+  ];
   return [
     app.id,
     isCertain && counts.running === counts.desired ? style.green(count) : style.yellow(count),
     hasHealthChecks ? health : '–',
     url ?? formatAddresses(addresses),
-    [app.pod ? style.dim('pod') : '', app.intercepted ? style.yellow('intercepted') : '', deploying]
-      .filter(Boolean)
-      .join(' '),
+    notes.filter(Boolean).join(' '),
   ];
 }
 

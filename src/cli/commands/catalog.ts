@@ -1,8 +1,7 @@
 import { isIdInGroup } from '#protocols/marathon/definition/path-id';
 import { adaptCommands, verbatim } from '#support/command-lines';
 import { DevclusterError, exitCodes } from '#support/errors';
-import { createLostNodesQuery } from '../../cluster/status.ts';
-import { readDiagnoses } from '../../features/app-state/read.ts';
+import { readDiagnoses } from '../../features/app-state/observe.ts';
 import { describeEntryDestination, describeTargetDestination } from '../../features/catalog/destination.ts';
 import type { CatalogEntry } from '../../features/catalog/entry.ts';
 import { entryNames, isBuiltIn, withEntry } from '../../features/catalog/find.ts';
@@ -153,11 +152,9 @@ async function findAddedEntries(
 ): Promise<{ destination?: Destination; added: InstalledEntry[]; diagnoses?: Diagnosis[] }> {
   try {
     const destination = await openDestination(context);
-    const { marathon, mesos, cluster, listSecretValues: secrets } = destination;
-    const added = installedEntries(await marathon.appsWithTasks(), addressingOf(destination));
+    const added = installedEntries(await destination.marathon.appsWithTasks(), addressingOf(destination));
     const isSelected = (id: string) => added.some((one) => isIdInGroup(id, one.id));
-    const lost = cluster && createLostNodesQuery(cluster);
-    const diagnoses = await readDiagnoses({ marathon, mesos, plan: cluster?.plan }, { isSelected, lost, secrets });
+    const diagnoses = await readDiagnoses(destination, { isSelected });
     // Marathon notices only after a while that a node is down.
     const isHealthy = ({ id, well }: InstalledEntry) => well && !diagnoses.some(({ app }) => isIdInGroup(app, id));
     return { destination, added: added.map((one) => ({ ...one, well: isHealthy(one) })), diagnoses };

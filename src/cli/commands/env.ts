@@ -2,10 +2,10 @@ import { isIdInGroup } from '#protocols/marathon/definition/path-id';
 import { quoteFishWord, quoteShellWord } from '#support/processes/shell-quoting';
 import { clusterEnvironment } from '../../cluster/access/environment.ts';
 import { describeMissingUdp } from '../../cluster/dns/udp-check.ts';
-import { createLostNodesQuery, inspectCluster } from '../../cluster/status.ts';
-import { readDiagnoses } from '../../features/app-state/read.ts';
-import { createEvidenceOptions } from '../../features/diagnosis/create-evidence.ts';
+import { inspectCluster } from '../../cluster/status.ts';
+import { readDiagnoses } from '../../features/app-state/observe.ts';
 import { fetchEntryVariables } from '../../features/project/environment.ts';
+import { createClusterDestination } from '../../features/targets/destination.ts';
 import { buildNoProxyVariables } from '../../runtime/no-proxy.ts';
 import { type CliCluster, openCluster } from '../cluster/open-cluster.ts';
 import type { Context } from '../commands.ts';
@@ -33,11 +33,9 @@ export async function run(context: Context<'env'>): Promise<void> {
 
 /** Returns the variables with the addresses of catalog entries, and warns of each one that is left out. */
 async function fetchCatalogVariables(context: Context<'env'>, cluster: CliCluster): Promise<Record<string, string>> {
-  const { plan, marathon, mesos } = cluster;
   try {
-    return await fetchEntryVariables(plan, async (missing) => {
-      const query = { ...createEvidenceOptions(context, plan.name), lost: createLostNodesQuery(cluster) };
-      const diagnoses = await readDiagnoses({ marathon, mesos, plan }, query).catch(() => []);
+    return await fetchEntryVariables(cluster.plan, async (missing) => {
+      const diagnoses = await readDiagnoses(createClusterDestination(context, cluster)).catch(() => []);
       for (const { name, id } of missing) {
         const { app = id, sentence = 'no task runs' } = diagnoses.find((each) => isIdInGroup(each.app, id)) ?? {};
         context.progress.warn(`${name} is left out. ${app}: ${sentence}`);

@@ -4,10 +4,9 @@ import { DevclusterError } from '#support/errors';
 import type { Sandbox } from '../../clients/mesos.ts';
 import { warnOfDaemonMismatch } from '../../cluster/daemon/mismatch.ts';
 import { findNode } from '../../cluster/nodes/parts.ts';
-import { createLostNodesQuery } from '../../cluster/status.ts';
 import { publishedAddress } from '../../components/context.ts';
-import { describeAppState } from '../../features/app-state/read.ts';
-import { createEvidenceOptions } from '../../features/diagnosis/create-evidence.ts';
+import { explainApp } from '../../features/app-state/observe.ts';
+import { createClusterDestination } from '../../features/targets/destination.ts';
 import { assertAppExists, findTask, liveTasks } from '../../features/tasks/app-tasks.ts';
 import { describeGroup, fetchIdIndex } from '../../features/tasks/find-workload.ts';
 import { workloadKinds } from '../../features/tasks/resolve-id.ts';
@@ -42,7 +41,7 @@ export async function run(context: Context<'exec'>): Promise<number> {
 
 /** Returns the id of a running task of the app or pod. Of several, it picks the first by host name. */
 async function pickRunningTask(context: Context<'exec'>, cluster: CliCluster, id: string): Promise<string> {
-  const { marathon, mesos, plan } = cluster;
+  const { marathon } = cluster;
   const tasks = (await liveTasks(marathon)).filter(({ appId }) => appId === id);
   if (tasks.length === 0) await assertAppExists(marathon, id, workloadKinds);
   const runningTasks = tasks.filter(({ state }) => state === 'TASK_RUNNING').sort((a, b) => (a.host < b.host ? -1 : 1));
@@ -53,14 +52,7 @@ async function pickRunningTask(context: Context<'exec'>, cluster: CliCluster, id
       const { message, hint } = describeGroup(id, index);
       throw new DevclusterError('notFound', 'NO_RUNNING_TASK', message, { hint });
     }
-    const reason = await describeAppState(
-      id,
-      marathon,
-      async () => mesos,
-      plan,
-      createLostNodesQuery(cluster),
-      createEvidenceOptions(context, plan.name),
-    ).catch(() => undefined);
+    const reason = await explainApp(createClusterDestination(context, cluster), id);
     throw new DevclusterError('notFound', 'NO_RUNNING_TASK', `${id} has no running task`, {
       hint: reason === undefined ? adaptCommands`See \`devcluster logs ${id}\`.` : `Why: ${reason}`,
     });

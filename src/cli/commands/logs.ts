@@ -3,9 +3,7 @@ import { adaptCommands } from '#support/command-lines';
 import { DevclusterError, messageOf, systemCode } from '#support/errors';
 import { warnOfDaemonMismatch } from '../../cluster/daemon/mismatch.ts';
 import { readServiceLogs } from '../../cluster/nodes/service-logs.ts';
-import { createLostNodesQuery } from '../../cluster/status.ts';
-import { describeAppState } from '../../features/app-state/read.ts';
-import { createEvidenceOptions } from '../../features/diagnosis/create-evidence.ts';
+import { explainApp } from '../../features/app-state/observe.ts';
 import { followIncidents } from '../../features/incidents/follow.ts';
 import type { Destination } from '../../features/targets/destination.ts';
 import { failIfClusterRemoved } from '../../features/targets/removed-cluster.ts';
@@ -118,21 +116,10 @@ async function printTaskLogs(
   if (context.signal.aborted) return;
   const explain = async (name: string) => {
     if (query.since !== undefined) return `${name} has written nothing since.`;
-    const reason = apps.length > 0 ? await explainAppState(context, destination, name) : undefined;
+    const reason = apps.length > 0 ? await explainApp(destination, name) : undefined;
     return reason ? `${name} has no output: ${reason}` : `${name} has no output, or none that its agents still list.`;
   };
   for (const note of await Promise.all([...withoutOutput].map(explain))) context.progress.note(note);
-}
-
-/** Returns why an app doesn't run, or undefined if it runs or the reason can't be found. */
-function explainAppState(
-  context: Context<'logs'>,
-  { marathon, mesos, cluster }: Destination,
-  id: string,
-): Promise<string | undefined> {
-  const findLostNodes = cluster && createLostNodesQuery(cluster);
-  const options = cluster && createEvidenceOptions(context, cluster.plan.name);
-  return describeAppState(id, marathon, mesos, cluster?.plan, findLostNodes, options).catch(() => undefined);
 }
 
 const unitMs: Readonly<Record<string, number>> = { s: 1e3, m: 6e4, h: 36e5, d: 864e5 };

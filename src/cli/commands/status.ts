@@ -1,7 +1,7 @@
 import { DevclusterError, exitCodes } from '#support/errors';
 import { isPlanned } from '../../cluster/state/record.ts';
 import { fetchClusterStatus, type StatusDocument } from '../../cluster/status.ts';
-import { createDiagnoser } from '../../features/app-state/read.ts';
+import { createDiagnoser } from '../../features/app-state/observe.ts';
 import { warnOfInterruptedCommand } from '../../features/recovery/interrupted.ts';
 import { resolveClusterName, toClusterContext } from '../cluster/open-cluster.ts';
 import { describeRunningStart } from '../cluster/running-start.ts';

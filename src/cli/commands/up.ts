@@ -1,15 +1,14 @@
 import { graceMs, withDeadline } from '#support/async/deadline';
 import { exitCodes } from '#support/errors';
 import { trace } from '#support/logging/trace';
-import { createClusterClients } from '../../cluster/access/clients.ts';
 import { warnOfLostResolver } from '../../cluster/dns/system-resolver.ts';
 import { inspectCluster } from '../../cluster/status.ts';
 import type { UpResult } from '../../cluster/up.ts';
 import type { LoadedConfig, ScopedConfig } from '../../config/load.ts';
-import { createDiagnoser, readDiagnoses } from '../../features/app-state/read.ts';
-import { createEvidenceOptions } from '../../features/diagnosis/create-evidence.ts';
+import { createDiagnoser, readDiagnoses } from '../../features/app-state/observe.ts';
 import type { Diagnosis } from '../../features/diagnosis/diagnose.ts';
 import { type BringUpOptions, type BringUpResult, bringUp } from '../../features/project/up.ts';
+import { createClusterDestination } from '../../features/targets/destination.ts';
 import { configSources } from '../cluster/configuration.ts';
 import { shouldWaitForCtrlC } from '../cluster/countdown.ts';
 import { findFormerClusters, warnOfFormerClusters } from '../cluster/former-clusters.ts';
@@ -108,22 +107,19 @@ async function printResult(
 }
 
 /** Finds out why apps that the cluster already had aren't running. It takes one request if the launch queue is empty. */
-async function diagnoseExistingApps(
-  context: Context<'up'>,
-  { record: { plan, config }, outcome, seconds, stopSeconds }: UpResult,
-): Promise<Diagnosis[]> {
+async function diagnoseExistingApps(context: Context<'up'>, result: UpResult): Promise<Diagnosis[]> {
+  const {
+    record: { plan, config },
+    outcome,
+    seconds,
+    stopSeconds,
+  } = result;
   if (outcome === 'created' || plan.endpoints.marathon.length === 0) return [];
-  const { marathon, mesos } = createClusterClients(plan);
-  const diagnosesPromise = marathon
+  const destination = createClusterDestination(context, result);
+  const query = { inspectsTasks: true, detail: context.progress.detail };
+  const diagnosesPromise = destination.marathon
     .queue()
-    .then((queue) =>
-      queue.length > 0
-        ? readDiagnoses(
-            { marathon, mesos, plan },
-            { ...createEvidenceOptions(context, plan.name), inspectsTasks: true },
-          )
-        : [],
-    );
+    .then((queue) => (queue.length > 0 ? readDiagnoses(destination, query) : []));
   const deadline = performance.now() + Math.max(graceMs, (config.timeouts.up - seconds + stopSeconds) * 1000);
   // The cluster is ready either way, so a failure here is ignored.
   const diagnoses = await withDeadline(diagnosesPromise, deadline, () => new Error('no answer')).catch(() => []);

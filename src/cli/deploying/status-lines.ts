@@ -1,36 +1,11 @@
 // Lays out the status of `deploy --watch` for the rows and columns that it may take.
 
 import { sanitizeForTerminal } from '#support/text/terminal-text';
-import type { AppState, AppStatus, StatusProblem, WatchStatus } from '../../features/watch/status.ts';
+import { appStates } from '../../features/app-state/state.ts';
+import type { AppStatus, StatusProblem, WatchStatus } from '../../features/watch/status.ts';
+import { stateStyles } from '../status/state-style.ts';
 import type { LiveSpace, Style } from '../table/spec.ts';
 import { measureWidth } from '../terminal/width.ts';
-
-type Level = 'broken' | 'doubtful' | 'pending' | 'fine' | 'idle';
-
-const levelOfState: Record<AppState, Level> = {
-  crashing: 'broken',
-  unhealthy: 'broken',
-  outdated: 'broken',
-  failed: 'broken',
-  degraded: 'doubtful',
-  waiting: 'doubtful',
-  unknown: 'doubtful',
-  deploying: 'pending',
-  starting: 'pending',
-  running: 'fine',
-  intercepted: 'idle',
-  finished: 'idle',
-  stopped: 'idle',
-};
-
-/** If not all apps fit, those with the lowest rank are listed. Apps without a rank need no attention. */
-const levels: Record<Level, { mark: string; color: 'red' | 'yellow' | 'green' | 'dim'; rank?: number }> = {
-  broken: { mark: '✖', color: 'red', rank: 1 },
-  doubtful: { mark: '!', color: 'yellow', rank: 2 },
-  pending: { mark: '…', color: 'yellow', rank: 3 },
-  fine: { mark: '✔', color: 'green' },
-  idle: { mark: '·', color: 'dim' },
-};
 
 /** A text that is cut to fewer columns than this says too little. */
 const minDetailWidth = 40;
@@ -54,7 +29,7 @@ export function formatStatusLines({ problems, apps }: WatchStatus, space: LiveSp
   return entries.flatMap(({ line, twoLines }: Entry) => (twoLines && spareRows-- > 0 ? twoLines : line));
 }
 
-const levelOf = ({ state }: AppStatus) => levels[levelOfState[state]];
+const levelOf = ({ state }: AppStatus) => stateStyles[state];
 
 /** Returns all apps if they fit. Otherwise it returns those that need attention most, and leaves a row for the others. */
 function selectListedApps(apps: readonly AppStatus[], rows: number): readonly AppStatus[] {
@@ -67,7 +42,7 @@ function selectListedApps(apps: readonly AppStatus[], rows: number): readonly Ap
 }
 
 function formatOthers(apps: readonly AppStatus[], followsApps: boolean, style: Style): string {
-  const counts = (Object.keys(levelOfState) as AppState[]).flatMap((state) => {
+  const counts = appStates.flatMap((state) => {
     const same = apps.filter((app) => app.state === state);
     if (same.length === 0) return [];
     return style[levelOf(same[0]!).color](`${same.length} ${state}`);

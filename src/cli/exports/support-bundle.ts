@@ -12,7 +12,7 @@ import { listClusters } from '../../cluster/list.ts';
 import { type ClusterRecord, isPlanned } from '../../cluster/state/record.ts';
 import { toStoredNames } from '../../cluster/state/stored-names.ts';
 import { fetchClusterStatus } from '../../cluster/status.ts';
-import { createDiagnoser } from '../../features/app-state/read.ts';
+import { createDiagnoser } from '../../features/app-state/observe.ts';
 import { findMaskedValues } from '../../features/definitions/masked-values.ts';
 import { listShellValues } from '../../features/definitions/variables.ts';
 import { collectReport } from '../../features/reports/write.ts';

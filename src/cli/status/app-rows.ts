@@ -4,13 +4,11 @@ import { definitionOf, isPodStatus } from '#protocols/marathon/workload';
 import type { Progress } from '#support/logging/progress';
 import { findAppUrls, findBalancerUrls } from '../../cluster/access/app-urls.ts';
 import { locateTask } from '../../cluster/access/task-location.ts';
-import { createLostNodesQuery } from '../../cluster/status.ts';
 import { partialActivity } from '../../features/activity/partial.ts';
 import { type Restarts, restartsOf } from '../../features/activity/restarts.ts';
 import type { WorkloadState } from '../../features/app-state/judge.ts';
 import { type ListedApp, type LocateTask, toListedApp } from '../../features/app-state/listing.ts';
-import { readWorkloadStates } from '../../features/app-state/read.ts';
-import type { PodVersionCache } from '../../features/diagnosis/pod-versions.ts';
+import { observeApps } from '../../features/app-state/observe.ts';
 import { fetchIncidents } from '../../features/incidents/follow.ts';
 import type { Incident } from '../../features/incidents/types.ts';
 import type { Destination } from '../../features/targets/destination.ts';
@@ -18,7 +16,6 @@ import type { Destination } from '../../features/targets/destination.ts';
 export type AppRow = {
   document: ListedApp;
   state: WorkloadState;
-  lostNodes?: ReadonlySet<string> | undefined;
   restarts?: Restarts | undefined;
   incidents?: readonly Incident[];
   url?: string | undefined;
@@ -29,7 +26,6 @@ interface RowQuery {
   /** Whether the node of every task is needed. */
   withTasks: boolean;
   isSelected?: (id: string) => boolean;
-  podVersions?: PodVersionCache;
 }
 
 export interface FetchedRows {
@@ -46,19 +42,14 @@ const inspectionTimeoutMs = 3000;
 export async function fetchAppRows(
   { detail }: Progress,
   destination: Destination,
-  { withTasks, podVersions, isSelected = () => true }: RowQuery,
+  { withTasks, isSelected = () => true }: RowQuery,
 ): Promise<FetchedRows> {
-  const { marathon, mesos, cluster, listSecretValues: secrets, listProjectApps: projectApps } = destination;
+  const { marathon, cluster } = destination;
   const pendingIncidents = searchIncidents(destination, isSelected);
-  const queryLostNodes = cluster && createLostNodesQuery(cluster);
-  const pendingLostNodes = queryLostNodes?.(false);
-  // The quick query is reused. Only a thorough one, which also finds stopped agents, asks the runtime again.
-  const lost = pendingLostNodes && ((thorough: boolean) => (thorough ? queryLostNodes!(true) : pendingLostNodes));
-  const query = { isSelected, inspectsTasks: true, lost, podVersions, secrets, projectApps, detail };
-  const [states, locate, lostNodes, recordedCrashes] = await Promise.all([
-    readWorkloadStates({ marathon, mesos, plan: cluster?.plan }, query),
+  const query = { isSelected, inspectsTasks: true, podVersions: new Map(), detail };
+  const [states, locate, recordedCrashes] = await Promise.all([
+    observeApps(destination, { ...query, incidents: pendingIncidents.then(({ incidents }) => incidents) }),
     createTaskLocator(destination, withTasks),
-    pendingLostNodes,
     marathon.activity({ type: 'crash' }).catch(() => undefined),
   ]);
   const apps = states.flatMap(({ workload }) => (isPodStatus(workload) ? [] : workload));
@@ -71,8 +62,7 @@ export async function fetchAppRows(
   ]);
   const rows = states.map((state) => ({
     state,
-    lostNodes,
-    document: toListedApp(state, locate, lostNodes),
+    document: toListedApp(state, locate),
     restarts: restartsOf(definitionOf(state.workload), activity),
     incidents: incidents.filter(({ app }) => app === state.workload.id),
     url: urls?.get(state.workload.id),

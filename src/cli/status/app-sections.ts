@@ -12,7 +12,6 @@ import { isProblem } from '../../features/incidents/state.ts';
 import { describeIncident, formatLogsCommand } from '../../features/incidents/text.ts';
 import { parseTask } from '../../features/tasks/task-names.ts';
 import { listCommitNotes } from '../../features/versions/history.ts';
-import type { AppState } from '../../features/watch/status.ts';
 import type { Style } from '../table/spec.ts';
 import {
   formatAppHealth,
@@ -24,6 +23,7 @@ import {
 } from './app-cells.ts';
 import type { AppStatus, AppStatusDocument, StatusTask } from './app-status.ts';
 import { listUndiagnosedIncidents, markIncident } from './incident-report.ts';
+import { stateStyles } from './state-style.ts';
 import { markDiagnosis } from './text.ts';
 
 /** A diagnosis or an incident: its sentence after a mark, and the lines of its observations. */
@@ -32,15 +32,6 @@ export interface Explanation {
   sentence: string;
   details: string[];
 }
-
-const stateColors: Partial<Record<AppState, 'green' | 'red' | 'dim'>> = {
-  running: 'green',
-  crashing: 'red',
-  unhealthy: 'red',
-  outdated: 'red',
-  stopped: 'dim',
-  finished: 'dim',
-};
 
 const toOneLine = (text: string) => sanitizeForTerminal(text, false).replace(/[\n\t]+/g, ' ');
 
@@ -51,7 +42,7 @@ export function formatHeadline({ document, state: judged }: AppStatus, style: St
     judged.hasHealthChecks && judged.isCertain && instances > 0 && formatAppHealth(document, style),
     deployments.length > 0 && state !== 'deploying' && 'deploying',
   ];
-  return `${style.bold(id)}  ${style[stateColors[state] ?? 'yellow'](state)}  ${notes.filter(Boolean).join(', ')}`;
+  return `${style.bold(id)}  ${style[stateStyles[state].color](state)}  ${notes.filter(Boolean).join(', ')}`;
 }
 
 /** Lists the labels and values below the headline. */

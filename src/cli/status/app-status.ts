@@ -5,12 +5,10 @@ import { maskValues } from '#support/secrets/mask';
 import type { NodeReport, StatusDocument } from '../../cluster/status.ts';
 import type { WorkloadState } from '../../features/app-state/judge.ts';
 import type { ListedTask } from '../../features/app-state/listing.ts';
+import type { AppState } from '../../features/app-state/state.ts';
 import { listMounts, type MountSource } from '../../features/definitions/mounts.ts';
-import { usesResources } from '../../features/diagnosis/lost-nodes.ts';
 import type { AppVersion } from '../../features/versions/history.ts';
 import type { AppVolume } from '../../features/volumes/app-volumes.ts';
-import { describeDeployed } from '../../features/watch/describe-app.ts';
-import type { AppState } from '../../features/watch/status.ts';
 import { type FetchedRows, toAppDocument } from './app-rows.ts';
 
 export interface AppStatusInputs extends Pick<FetchedRows, 'incidentSearch'> {
@@ -45,21 +43,18 @@ export interface AppStatus {
   state: WorkloadState;
 }
 
-export function summarizeAppStatus(inputs: AppStatusInputs, now: number): AppStatus {
+export function summarizeAppStatus(inputs: AppStatusInputs): AppStatus {
   const { row, version, volumes, secrets } = inputs;
   const tasks = row.document.tasks.map(
-    (task): StatusTask =>
-      explainUnknownState(task, inputs.cluster) ? { ...task, healthy: undefined, isStateUnknown: true } : task,
+    (task): StatusTask => (row.state.unseenTaskIds.includes(task.id) ? { ...task, isStateUnknown: true } : task),
   );
   const { version: _, current, instances, failure, differences, image, ...commits } = version ?? {};
   const { id, ...listed } = toAppDocument(row);
-  // This command has also probed the agents and the masters.
-  const state = { ...row.state, isCertain: !tasks.some(({ isStateUnknown }) => isStateUnknown) };
+  const { state } = row;
   const document = {
     id,
-    state: describeDeployed(state, row.incidents ?? [], now).state,
+    state: state.state,
     ...listed,
-    tasksHealthy: Math.min(listed.tasksHealthy, tasks.filter(({ healthy }) => healthy).length),
     tasks,
     ...commits,
     ...maskValues({ ...(image && { image }), mounts: listMounts({ ...definitionOf(row.state.workload) }) }, secrets),
@@ -77,10 +72,10 @@ export function findAgentProblem({ name, state, services }: NodeReport): string 
 }
 
 /** Marathon keeps reporting a task's last state until Mesos notices that its agent is gone, which may take minutes. */
-function explainUnknownState(task: ListedTask, { nodes, mesos }: AppStatusInputs['cluster']): string | undefined {
-  if (!usesResources(task)) return undefined;
+function explainUnknownState(task: ListedTask, { nodes, mesos }: AppStatusInputs['cluster']): string {
   const node = nodes.find(({ name }) => name === task.node);
-  return (node && findAgentProblem(node)) ?? (mesos?.leader === null ? 'Mesos has no leader' : undefined);
+  const reason = node && findAgentProblem(node);
+  return reason ?? (mesos?.leader === null ? 'Mesos has no leader' : "its agent didn't respond");
 }
 
 function explainUnknownSize({ id, node: name }: AppVolume, nodes: readonly NodeReport[]): string | undefined {
@@ -96,7 +91,9 @@ function listUnknowns({ row, cluster, version, volumes, incidentSearch }: AppSta
     const distinct = [...new Set(reasons.filter(Boolean))];
     return distinct.length > 0 ? [`${subject} is unknown: ${distinct.join(', ')}.`] : [];
   };
-  const taskReasons = row.document.tasks.map((task) => explainUnknownState(task, cluster));
+  const taskReasons = row.document.tasks
+    .filter(({ id }) => row.state.unseenTaskIds.includes(id))
+    .map((task) => explainUnknownState(task, cluster));
   const unmeasured = volumes.filter(({ bytes }) => bytes === undefined);
   const sizeReasons = unmeasured.map((volume) => explainUnknownSize(volume, cluster.nodes));
   return [

@@ -1,7 +1,7 @@
 import type { ClusterContext } from '../../cluster/context.ts';
 import type { LifecycleOptions, LifecycleResult } from '../../cluster/lifecycle.ts';
 import { inspectCluster } from '../../cluster/status.ts';
-import { createDiagnoser } from '../../features/app-state/read.ts';
+import { createDiagnoser } from '../../features/app-state/observe.ts';
 import { finishInterruptedCommand } from '../../features/recovery/interrupted.ts';
 import { resolveClusterName, toClusterContext } from '../cluster/open-cluster.ts';
 import type { Context } from '../commands.ts';

@@ -60,7 +60,7 @@ async function fetchAppStatus(
   id: string,
 ): Promise<AppStatus> {
   const { plan, record, runtime } = destination.cluster;
-  const query = { withTasks: true, podVersions: new Map(), isSelected: (each: string) => each === id };
+  const query = { withTasks: true, isSelected: (each: string) => each === id };
   const [{ rows, incidentSearch }, cluster, version, storedSecrets = []] = await Promise.all([
     fetchAppRows(context.progress, destination, query),
     inspectCluster(record, runtime),
@@ -75,7 +75,7 @@ async function fetchAppStatus(
   const nodes = cluster.nodes.filter((node) => !findAgentProblem(node)).map(({ name }) => name);
   const volumes = await measureAppVolumes({ plan, runtime }, listed, { nodes, signal: context.signal });
   const secrets = listSecretsOf(definitionOf(row.state.workload), storedSecrets);
-  return summarizeAppStatus({ row, incidentSearch, cluster, version, volumes, secrets }, Date.now());
+  return summarizeAppStatus({ row, incidentSearch, cluster, version, volumes, secrets });
 }
 
 async function fetchCurrentVersion(

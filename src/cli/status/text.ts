@@ -153,8 +153,7 @@ const marks: Record<RuntimeState, keyof typeof markColors> = {
   unplaced: '✖',
 };
 
-export const markRuntime = (runtime: RuntimeState, style: Style): string =>
-  style[markColors[marks[runtime]]](marks[runtime]);
+const markRuntime = (runtime: RuntimeState, style: Style): string => style[markColors[marks[runtime]]](marks[runtime]);
 
 export const markDiagnosis = (diagnosis: AppDiagnosisSummary, style: Style): string =>
   markRuntime(classifyDiagnosis(diagnosis), style);

@@ -5,7 +5,8 @@ import { formatTable } from '../terminal/table.ts';
 import { wrapLine } from '../terminal/wrap.ts';
 import { formatInstanceCount } from './app-cells.ts';
 import type { StatusWithDisk } from './disk.ts';
-import { formatStatus, markRuntime } from './text.ts';
+import { stateStyles } from './state-style.ts';
+import { formatStatus } from './text.ts';
 
 /** What the screen shows at a time. */
 export interface StatusView {
@@ -20,12 +21,6 @@ export interface Screen {
   /** Removes control sequences, since much of the text comes from apps and servers. */
   clean(text: string): string;
 }
-
-/** What is said about the last change of an app that has no diagnosis. */
-const rolloutNotes: Partial<Record<WorkloadState['rollout'], { mark: string; text: string }>> = {
-  deploying: { mark: '…', text: 'deploying' },
-  cancelled: { mark: '!', text: 'outdated: its upgrade was cancelled' },
-};
 
 /**
  * The screen of `status --watch`: the cluster, followed by the apps in a fixed order, each with the reason if it isn't
@@ -47,7 +42,7 @@ export function renderStatusScreen(
   const freeRows = rows - clusterLines.length - footerLines.length - 2;
   const allAppLines = toWrappedLines(formatApps(apps, style));
   const summarizeApps = () => {
-    const failingApps = apps.filter(({ diagnosis, rollout }) => diagnosis || rollout === 'cancelled');
+    const failingApps = apps.filter(({ state, diagnosis }) => diagnosis || stateStyles[state].rank);
     const runningCount = apps.length - failingApps.length;
     const healthyCount = style.dim(
       `${runningCount} more ${runningCount === 1 ? 'app runs' : 'apps run'} as ${runningCount === 1 ? 'it' : 'they'} should`,
@@ -74,10 +69,10 @@ function formatApps(apps: readonly WorkloadState[], style: Style): string {
   const rows = apps
     .toSorted((a, b) => (a.workload.id < b.workload.id ? -1 : 1))
     .map((app) => {
-      const { workload, runtime, rollout, diagnosis } = app;
-      const note = diagnosis ? undefined : rolloutNotes[rollout];
-      const mark = note ? style.yellow(note.mark) : markRuntime(runtime, style);
-      return [mark, workload.id, formatInstanceCount(app), diagnosis?.sentence ?? note?.text ?? ''];
+      const { workload, state, detail = '', diagnosis } = app;
+      const { mark, color } = stateStyles[state];
+      const text = [style[color](state), diagnosis?.sentence ?? detail].filter(Boolean).join(': ');
+      return [style[color](mark), workload.id, formatInstanceCount(app), text];
     });
   return formatTable(rows, style);
 }

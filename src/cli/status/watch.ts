@@ -2,13 +2,12 @@ import type { QueueItem } from '#protocols/marathon/types';
 import { createAutoResetEvent } from '#support/async/promises';
 import { sleep } from '#support/async/retry';
 import { exitCodes } from '#support/errors';
-import type { ClusterContext } from '../../cluster/context.ts';
 import { fetchClusterStatus } from '../../cluster/status.ts';
-import { readWorkloadStates, type StateQuery } from '../../features/app-state/read.ts';
-import { createEvidenceOptions } from '../../features/diagnosis/create-evidence.ts';
+import { followChanges, observeApps, readDiagnoses, toStatusSource } from '../../features/app-state/observe.ts';
 import type { PodVersionCache } from '../../features/diagnosis/pod-versions.ts';
+import { fetchIncidents } from '../../features/incidents/follow.ts';
 import { clusterRemovedError } from '../../features/targets/removed-cluster.ts';
-import { type CliCluster, openCluster, toClusterContext } from '../cluster/open-cluster.ts';
+import { openCluster, toClusterContext } from '../cluster/open-cluster.ts';
 import type { CommandContext } from '../table/spec.ts';
 import { sanitizeFor } from '../terminal/style.ts';
 import { describeStatusChanges } from './changes.ts';
@@ -31,17 +30,13 @@ const countdownStepSeconds = 10;
  * @throws DevclusterError notFound / CLUSTER_REMOVED if the cluster is removed meanwhile
  */
 export async function watchStatus(context: CommandContext, name: string): Promise<number> {
-  const clusterContext = toClusterContext(context);
   const waitForChange = watchForChanges(context);
   const isScreen = process.stdout.isTTY && !context.output.json;
   const show = isScreen ? createScreenPrinter(context) : createLinePrinter(context);
   const podVersions: PodVersionCache = new Map();
   let hasExisted = false;
   while (!context.signal.aborted) {
-    const { status, apps } = await fetchStatusAndApps(clusterContext, name, {
-      ...createEvidenceOptions({ env: context.env }, name),
-      podVersions,
-    });
+    const { status, apps } = await fetchStatusAndApps(context, name, { podVersions, isScreen });
     if (hasExisted && status.state === 'absent') {
       if (isScreen) process.stdout.write('\n');
       throw clusterRemovedError(name);
@@ -55,16 +50,21 @@ export async function watchStatus(context: CommandContext, name: string): Promis
 
 /** Fetches the status, and the apps and pods that the screen lists. `apps` is undefined unless Marathon has responded. */
 async function fetchStatusAndApps(
-  clusterContext: ClusterContext,
+  context: CommandContext,
   name: string,
-  query: StateQuery,
+  { podVersions, isScreen }: { podVersions: PodVersionCache; isScreen: boolean },
 ): Promise<StatusView> {
   let apps: StatusView['apps'];
   // The status calls this function for its diagnoses. They need the apps too, so keeping those saves a request.
-  const status = await fetchClusterStatus(clusterContext, name, async (marathon, mesos, plan, lost) => {
+  const status = await fetchClusterStatus(toClusterContext(context), name, async (marathon, ...found) => {
     // Diagnoses quote the launch delays, which would otherwise change with every update.
     const queue = async () => (await marathon.queue()).map((item) => ({ ...item, delay: roundDelay(item.delay) }));
-    apps = await readWorkloadStates({ marathon: { ...marathon, queue }, mesos, plan }, { ...query, lost });
+    const source = toStatusSource(context, { ...marathon, queue }, ...found);
+    if (!isScreen) return readDiagnoses(source, { podVersions });
+    apps = await observeApps(source, {
+      podVersions,
+      incidents: fetchIncidents(source, { needsInspection: () => false }),
+    });
     return apps.flatMap(({ diagnosis }) => diagnosis ?? []);
   });
   return { status, apps };
@@ -117,7 +117,7 @@ function watchForChanges(context: CommandContext): () => Promise<void> {
   void openCluster(context, { allowsIncompatibleNodes: true }).then(
     (cluster) => {
       cluster.runtime.watch(cluster.plan, changeEvent.set, context.signal);
-      void followMarathon(cluster, context.signal, changeEvent.set);
+      void followChanges(cluster.marathon, changeEvent.set, context.signal);
     },
     // The cluster doesn't exist yet. Polling will find it.
     () => {},
@@ -126,15 +126,4 @@ function watchForChanges(context: CommandContext): () => Promise<void> {
     if (await changeEvent.wait(pollIntervalMs)) await sleep(debounceMs, context.signal).catch(() => {});
     changeEvent.reset();
   };
-}
-
-async function followMarathon({ marathon }: CliCluster, signal: AbortSignal, onEvent: () => void): Promise<void> {
-  while (!signal.aborted) {
-    try {
-      for await (const _ of marathon.events(signal)) onEvent();
-    } catch {
-      // There is no leader at the moment.
-    }
-    await sleep(pollIntervalMs, signal).catch(() => {});
-  }
 }

@@ -12,8 +12,7 @@ import {
   sortByTime,
   trimFairly,
 } from '../model/activity.ts';
-import { incidents } from './incidents.ts';
-import { apps, cluster } from './store.ts';
+import { apps, cluster, incidents } from './store.ts';
 
 export interface ActivityFeed {
   /** What happened to apps and the cluster; undefined until that is known. */

@@ -1,12 +1,11 @@
 // Polls the incidents of all apps while the page is visible.
-import { batch, computed, effect, signal } from '@preact/signals';
+import { batch, effect } from '@preact/signals';
 import type { IncidentFacts } from '#protocols/devcluster/console';
 import type { ActivityQuery } from '#protocols/marathon/activity';
 import { showKillingParameter } from '#protocols/marathon/killing';
 import type { PodStatus } from '#protocols/marathon/pods';
 import type { AppInfo } from '#protocols/marathon/types';
 import type { Workload } from '#protocols/marathon/workload';
-import { groupBy } from '#support/values/group-by';
 import { collectIncidents } from '../../features/incidents/collect.ts';
 import type { Incident } from '../../features/incidents/types.ts';
 import { visible } from '../parts/time.tsx';
@@ -14,18 +13,13 @@ import { idsWithKnownIncidents } from './coverage.ts';
 import { readActivity } from './marathon.ts';
 import { refusedConnections } from './observations.ts';
 import { getJson } from './requests.ts';
-import { apps, cluster, createStoreEvidence, loaded, pods } from './store.ts';
+import { allIncidents, apps, cluster, createStoreEvidence, loaded, pods } from './store.ts';
 
 const pollMs = 2000;
 const timeoutMs = 5000;
 /** The task of an incident is inspected for this long, since the first response may come too late. */
 const inspectedForMs = 6000;
 const followedSince = Date.now();
-
-const allIncidents = signal<readonly Incident[]>([]);
-
-/** The incidents of each app and pod, oldest first. */
-export const incidents = computed(() => groupBy(allIncidents.value, ({ app }) => app));
 
 export function followIncidents(): void {
   effect(() => {

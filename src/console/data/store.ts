@@ -11,8 +11,8 @@ import type { ConsoleCluster } from '#protocols/devcluster/console';
 import type { PodStatus, QueuePodItem } from '#protocols/marathon/pods';
 import type { AppInfo, DeploymentInfo, QueueItem } from '#protocols/marathon/types';
 import { definitionOf, listAffectedIds, type Workload } from '#protocols/marathon/workload';
+import { groupBy } from '#support/values/group-by';
 import { diagnoseWorkloads } from '../../features/app-state/diagnose.ts';
-import { hasUnprovenTask, keepLastQuote } from '../../features/app-state/recovery.ts';
 import { listNodeCapacities } from '../../features/diagnosis/capacity.ts';
 import type { Diagnosis } from '../../features/diagnosis/diagnose.ts';
 import type { Evidence } from '../../features/diagnosis/evidence.ts';
@@ -21,14 +21,15 @@ import { type FindPastEnd, indexPastEnds, taskBefore } from '../../features/diag
 import { markScaledVersions, type PodVersionCache } from '../../features/diagnosis/pod-versions.ts';
 import { fetchAppsKeepingOldTasks } from '../../features/diagnosis/stalled-upgrades.ts';
 import { formatReason } from '../../features/diagnosis/text.ts';
+import type { Incident } from '../../features/incidents/types.ts';
 import { lastCheckFailure } from '../../features/tasks/files.ts';
 import { keepEqual, withChanges } from '../model/changes.ts';
 import { absentAgents, type ClusterChange } from '../model/cluster.ts';
-import { createNodeFinder, markLostContainers, markLostTasks, toNodeState } from '../model/down-nodes.ts';
-import { toneOf } from '../model/reasons.ts';
+import { createNodeFinder, listNodeStates, markLostContainers, markLostTasks } from '../model/down-nodes.ts';
+import { keepLastQuote, toneOf } from '../model/reasons.ts';
 import type { Stale } from '../model/staleness.ts';
 import { locateSandbox, type MesosTask } from '../model/tasks.ts';
-import { type AppSummary, applyCoverage, summarizeWorkload } from '../model/workloads.ts';
+import { type AppSummary, applyCoverage, needsAttention, summarizeWorkload } from '../model/workloads.ts';
 import { visible } from '../parts/time.tsx';
 import { agentNames, agents, readAgents } from './agents.ts';
 import { idsWithKnownIncidents, isUpToDate, matchesDiagnosis, recordDiagnosed, recordFetchOfAll } from './coverage.ts';
@@ -60,6 +61,9 @@ export const queue = signal<Queue>([]);
 /** Marathon's id as a framework of Mesos. */
 export const frameworkId = signal<string | undefined>(undefined);
 const marathonDiagnoses = signal<ReadonlyMap<string, TimedDiagnosis>>(new Map());
+/** The incidents that incidents.ts has found last, oldest first. */
+export const allIncidents = signal<readonly Incident[]>([]);
+export const incidents = computed(() => groupBy(allIncidents.value, ({ app }) => app));
 /** Whether the apps have been read at least once. */
 export const loaded = signal(false);
 export const clusterChanges = signal<readonly (ClusterChange & { at: number })[]>([]);
@@ -67,7 +71,7 @@ export const clusterChanges = signal<readonly (ClusterChange & { at: number })[]
 /**
  * The nodes' states as JSON, so that dependent signals aren't recomputed whenever anything else in the cluster changes.
  */
-const nodeStatesJson = computed(() => JSON.stringify((cluster.value?.nodes ?? []).map(toNodeState)));
+const nodeStatesJson = computed(() => JSON.stringify(listNodeStates(cluster.value?.nodes ?? [])));
 export const findNode = computed(() => createNodeFinder(JSON.parse(nodeStatesJson.value), agentNames.value));
 
 /** Marathon's apps and pods, with the tasks of dead nodes marked as unreachable before Marathon learns of them. */
@@ -102,16 +106,24 @@ export const workloads = computed<readonly AppSummary[]>(() => {
     const hasDiagnosis = isUpToDate.value && matchesDiagnosis(reported);
     // A hidden tab polls no incidents, and its title doesn't count them.
     const hasIncidents = idsWithKnownIncidents.value.has(item.id) || !visible.value;
-    const inputs = [diagnosis, find, hasDiagnosis, hasIncidents, deployingPods.has(item.id)];
+    const own = incidents.value.get(item.id);
+    const inputs = [own, diagnosis, find, hasDiagnosis, hasIncidents, deployingPods.has(item.id)];
     const last = rowCache.get(item);
     if (last?.inputs.every((input, i) => input === inputs[i])) return last.workload;
-    const summary = summarizeWorkload(item, { diagnosis, deployments: deployments.value, findNode: find });
+    const summary = summarizeWorkload(item, {
+      diagnosis,
+      deployments: deployments.value,
+      findNode: find,
+      incidents: own,
+    });
     const workload = applyCoverage(summary, { hasDiagnosis, hasIncidents });
     rowCache.set(item, { inputs, workload });
     return workload;
   };
   return [...apps.value.values(), ...pods.value.values()].map(rowOf);
 });
+
+export const urgentWorkloads = computed(() => workloads.value.filter(needsAttention));
 
 /** Whether the counts of apps by their conditions may be too low. */
 export const isChecking = computed(
@@ -212,7 +224,6 @@ async function diagnoseQueued(): Promise<void> {
     const snapshot = queuedSnapshot;
     queuedSnapshot = undefined;
     const nextDiagnoses = await diagnoseSnapshot(snapshot);
-    const concluded = holdCrashDiagnoses(snapshot, nextDiagnoses);
     const { apps, queue, requestedIds } = snapshot;
     // Whether the app is queued with an unchanged version, and Marathon hasn't processed any offer for it.
     const awaitsFirstOffer = (id: string) =>
@@ -233,7 +244,7 @@ async function diagnoseQueued(): Promise<void> {
     }
     batch(() => {
       marathonDiagnoses.value = nextDiagnoses;
-      recordDiagnosed(concluded);
+      recordDiagnosed(listWorkloads(snapshot));
       if (snapshot.fetchedAllAt !== undefined) recordFetchOfAll(snapshot.fetchedAllAt);
     });
     diagnosedVersions = new Map(listWorkloads(snapshot).map((each) => [each.id, definitionOf(each).version]));
@@ -242,25 +253,6 @@ async function diagnoseQueued(): Promise<void> {
 
 function listWorkloads({ apps, pods }: MarathonSnapshot): Workload[] {
   return [...apps.values(), ...pods.values()];
-}
-
-/**
- * Keeps the diagnosis of a crash in `nextDiagnoses` until a task has stayed up.
- * @returns the apps and pods whose condition is known; it isn't if the page has missed the crash before such a task
- */
-function holdCrashDiagnoses(snapshot: MarathonSnapshot, nextDiagnoses: Map<string, TimedDiagnosis>): Workload[] {
-  const endOf = indexCachedEnds();
-  const concluded: Workload[] = [];
-  for (const workload of listWorkloads(snapshot)) {
-    const [previous, next] = [marathonDiagnoses.peek().get(workload.id), nextDiagnoses.get(workload.id)];
-    const seemsFine = next === undefined || toneOf(next) === 'starting';
-    if (seemsFine && hasUnprovenTask(workload, { previous, endOf, at: snapshot.at })) {
-      if (previous?.kind !== 'ended') continue;
-      nextDiagnoses.set(workload.id, { ...previous, nextTrySeconds: 0 });
-    }
-    concluded.push(workload);
-  }
-  return concluded;
 }
 
 /** The position of the rotation in `pickAppsToPoll`. */

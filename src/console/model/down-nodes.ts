@@ -1,7 +1,7 @@
 // Mesos reports the tasks of a dead node as unreachable only after a timeout. The console sees sooner that a node is
 // down, so these functions show its tasks as Mesos will report them.
 
-import type { ConsoleNode } from '#protocols/devcluster/console';
+import type { ConsoleNode, ConsoleService } from '#protocols/devcluster/console';
 import type { PodStatus } from '#protocols/marathon/pods';
 import type { AppInfo, Task } from '#protocols/marathon/types';
 import { type FindTaskNode, type TaskNode, usesResources } from '../../features/diagnosis/lost-nodes.ts';
@@ -12,6 +12,18 @@ import { type FindTaskNode, type TaskNode, usesResources } from '../../features/
  */
 export function toNodeState({ name, address, state, services }: ConsoleNode): TaskNode {
   return { name, address, down: state === undefined ? isUnresponsive({ services }) : state !== 'running' };
+}
+
+/** Adds whose tasks can't report, because their agent is down, or the masters lack a quorum. */
+export function listNodeStates(nodes: readonly ConsoleNode[]): TaskNode[] {
+  const listServices = (node: ConsoleNode, name: string) => node.services.filter(({ component }) => component === name);
+  const isDown = ({ state }: ConsoleService) => state === 'down';
+  const masters = nodes.flatMap((node) => listServices(node, 'mesos-master'));
+  const lacksQuorum = masters.length > 0 && 2 * masters.filter(isDown).length >= masters.length;
+  return nodes.map((node) => ({
+    ...toNodeState(node),
+    isSilent: lacksQuorum || listServices(node, 'mesos-agent').some(isDown),
+  }));
 }
 
 export function isUnresponsive({ services }: Pick<ConsoleNode, 'services'>): boolean {

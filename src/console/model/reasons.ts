@@ -1,7 +1,8 @@
 // Decides how urgent a diagnosis is, and which of its sentences comes first.
 
 import { capitalize } from '#support/text/capitalize';
-import { classifyDiagnosis, type RuntimeState } from '../../features/app-state/judge.ts';
+import { classifyDiagnosis } from '../../features/app-state/judge.ts';
+import { type AppState, appStates, toAppState } from '../../features/app-state/state.ts';
 import type { Diagnosis } from '../../features/diagnosis/diagnose.ts';
 import { describeWithoutCounts } from '../../features/diagnosis/text.ts';
 
@@ -26,19 +27,9 @@ function findDecisiveFact({ kind, observations = [] }: Diagnosis): string | unde
   return observations.find(({ rule, fact }) => fact && decisiveRules.includes(rule))?.fact;
 }
 
-/** The conditions of apps and pods, those that need attention first. */
-export const conditions = [
-  'crashing',
-  'unhealthy',
-  'stuck',
-  'waiting',
-  'checking',
-  'starting',
-  'running',
-  'finished',
-  'stopped',
-] as const;
-export type Condition = (typeof conditions)[number];
+/** A page has a state of its own, for an app that it hasn't read yet. */
+export const conditions: readonly Condition[] = [...appStates, 'checking'];
+export type Condition = AppState | 'checking';
 
 /** Parses the `state` of an address. */
 export function parseConditions(state: string): Condition[] {
@@ -46,28 +37,15 @@ export function parseConditions(state: string): Condition[] {
   return conditions.filter((each) => names.includes(each));
 }
 
-const conditionOfRuntime: Record<RuntimeState, Condition> = {
-  running: 'running',
-  stopped: 'stopped',
-  starting: 'starting',
-  crashing: 'crashing',
-  unhealthy: 'unhealthy',
-  finished: 'finished',
-  interrupted: 'waiting',
-  held: 'waiting',
-  unplaced: 'waiting',
-  lost: 'waiting',
-};
-
-export function toCondition(runtime: RuntimeState, diagnosis: Diagnosis | undefined): Condition {
-  const limit = stuckAfterSeconds[diagnosis && findDecisiveFact(diagnosis) ? 'withCause' : 'otherwise'];
-  return (diagnosis?.startingSeconds ?? 0) >= limit ? 'stuck' : conditionOfRuntime[runtime];
+export function isStuck(diagnosis: Diagnosis): boolean {
+  return (diagnosis.startingSeconds ?? 0) >= stuckAfterSeconds[findDecisiveFact(diagnosis) ? 'withCause' : 'otherwise'];
 }
 
-/** Waiting for one's turn is part of an ordinary start, so it isn't shown as a warning. */
-export function toneOf(diagnosis: Diagnosis): Condition {
+/** Chooses a diagnosis' colour. Waiting for one's turn is part of an ordinary start, so it isn't shown as a warning. */
+export function toneOf(diagnosis: Diagnosis): AppState | 'stuck' {
   const runtime = classifyDiagnosis(diagnosis);
-  return runtime === 'held' ? 'starting' : toCondition(runtime, diagnosis);
+  if (runtime === 'held') return 'starting';
+  return isStuck(diagnosis) ? 'stuck' : toAppState(runtime);
 }
 
 /** Lists what is wrong, with the decisive fact first. Counts and delays are left out, since they change all the time. */
@@ -76,4 +54,12 @@ export function listFacts(diagnosis: Diagnosis): [string, ...string[]] {
   const decisive = findDecisiveFact(diagnosis);
   const others = (diagnosis.observations ?? []).flatMap(({ fact }) => (fact && fact !== decisive ? fact : []));
   return decisive ? [decisive, sentence, ...others] : [sentence, ...others];
+}
+
+/** Lets the last quote stand in while the output of a task that has ended in the same way can't be read. */
+export function keepLastQuote(next: Diagnosis, previous: Diagnosis | undefined): Diagnosis {
+  if (next.kind !== 'ended' || previous?.kind !== 'ended') return next;
+  if (next.lines.length > 0 || next.finalLines?.length || next.end !== previous.end) return next;
+  const { lines, finalLines } = previous;
+  return { ...next, lines, ...(finalLines && { finalLines }) };
 }

@@ -1,16 +1,21 @@
 import { definitionOf, isPodStatus, listTasks, type Workload } from '#protocols/marathon/workload';
 import { judgeWorkload, type RuntimeState, type WorkloadContext } from '../../features/app-state/judge.ts';
+import { toAppState } from '../../features/app-state/state.ts';
 import { demandOfPod } from '../../features/diagnosis/capacity.ts';
 import type { Diagnosis } from '../../features/diagnosis/diagnose.ts';
 import { usesResources } from '../../features/diagnosis/lost-nodes.ts';
 import { plural } from './format.ts';
-import { type Condition, toCondition } from './reasons.ts';
+import { type Condition, isStuck } from './reasons.ts';
 
 /** An app or a pod as lists show it. */
 export interface AppSummary {
   readonly id: string;
   readonly pod: boolean;
   readonly condition: Condition;
+  /** The reason for the condition. */
+  readonly detail: string | undefined;
+  /** Whether a task has been starting for suspiciously long. */
+  readonly isStuck: boolean;
   readonly runtime: RuntimeState;
   readonly instances: number;
   readonly running: number;
@@ -26,12 +31,12 @@ export interface AppSummary {
   readonly nodes: readonly string[];
   readonly labels: Readonly<Record<string, string>>;
   readonly deploying: boolean;
-  /** Whether `devcluster intercept` runs the app on the host machine. */
-  readonly intercepted?: true | undefined;
+  /** It is false if the counts are only what Marathon has heard last. */
+  readonly isCertain: boolean;
 }
 
 export function summarizeWorkload(workload: Workload, context: WorkloadContext): AppSummary {
-  const { runtime, rollout, counts, diagnosis, ...state } = judgeWorkload(workload, context);
+  const { runtime, counts, diagnosis, ...state } = judgeWorkload(workload, context);
   const { cpus, mem } = isPodStatus(workload) ? demandOfPod(workload) : workload;
   const nodes = listTasks(workload)
     .filter(usesResources)
@@ -39,7 +44,9 @@ export function summarizeWorkload(workload: Workload, context: WorkloadContext):
   return {
     id: workload.id,
     pod: isPodStatus(workload),
-    condition: rollout === 'deploying' && !diagnosis ? 'starting' : toCondition(runtime, diagnosis),
+    condition: state.state,
+    detail: state.detail,
+    isStuck: diagnosis !== undefined && isStuck(diagnosis),
     runtime,
     instances: counts.desired,
     running: counts.running,
@@ -51,14 +58,14 @@ export function summarizeWorkload(workload: Workload, context: WorkloadContext):
     nodes: [...new Set(nodes)].sort(),
     labels: definitionOf(workload).labels ?? {},
     deploying: state.deploymentIds.length > 0,
-    intercepted: isPodStatus(workload) ? undefined : workload.intercepted,
+    isCertain: state.isCertain,
   };
 }
 
 /** Whether the user should look at it. An app that waits for its turn or for a snapshot gets on by itself. */
-export function needsAttention({ condition, runtime }: AppSummary): boolean {
+export function needsAttention({ condition, runtime, isStuck }: AppSummary): boolean {
   if (condition === 'waiting') return runtime !== 'held' && runtime !== 'interrupted';
-  return condition === 'crashing' || condition === 'unhealthy' || condition === 'stuck';
+  return isStuck || ['crashing', 'unhealthy', 'outdated', 'degraded'].includes(condition);
 }
 
 /** What has arrived about an app or a pod as it is now. */
@@ -76,10 +83,11 @@ export function applyCoverage(summary: AppSummary, { hasDiagnosis, hasIncidents 
 }
 
 export function describeInstanceCount(summary: AppSummary): string {
-  const { condition, instances, running, healthy, oldInstancesUp } = summary;
+  const { runtime, instances, running, healthy, oldInstancesUp } = summary;
+  if (!summary.isCertain) return `? of ${instances} running`;
   const [count, state] = healthy === undefined ? [running, 'running'] : [healthy, 'healthy'];
-  if (oldInstancesUp > 0 && needsAttention(summary))
-    return `new version ${condition}; ${plural(oldInstancesUp, 'old instance')} ${state}`;
+  if (oldInstancesUp > 0 && runtime !== 'running' && needsAttention(summary))
+    return `new version ${toAppState(runtime)}; ${plural(oldInstancesUp, 'old instance')} ${state}`;
   return count > instances ? `${count} ${state}, ${instances} wanted` : `${count} of ${instances} ${state}`;
 }
 

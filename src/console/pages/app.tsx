@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks';
 import { isProblem } from '../../features/incidents/state.ts';
-import { incidents } from '../data/incidents.ts';
+import { incidents } from '../data/store.ts';
 import { selectMainIncident } from '../model/incidents.ts';
 import { toneOf } from '../model/reasons.ts';
 import { IncidentText } from '../parts/incident-text.tsx';
@@ -119,12 +119,9 @@ function Heading({ workload, rollback, isExpanded, onToggle }: HeadingProps) {
         <h1>
           <Crumbs id={id} />
         </h1>
-        <span class={`condition ${condition}`}>{condition}</span>
-        {workload.intercepted && (
-          <span class="badge busy" title="The app runs on your machine, and its tasks only relay connections">
-            intercepted
-          </span>
-        )}
+        <span class={`condition ${condition}`} title={workload.detail}>
+          {condition}
+        </span>
         {deploying && (
           <a class="badge busy" href="#/deployments">
             deploying

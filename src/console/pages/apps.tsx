@@ -2,7 +2,7 @@ import { computed, signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { isProblem } from '../../features/incidents/state.ts';
 import { appOperations, podOperations } from '../data/actions.ts';
-import { incidents } from '../data/incidents.ts';
+import { incidents } from '../data/store.ts';
 import { selectMainIncident } from '../model/incidents.ts';
 import { type Condition, conditions, parseConditions } from '../model/reasons.ts';
 import { ActionButton } from '../parts/action-button.tsx';
@@ -155,7 +155,8 @@ function Toolbar() {
   );
 }
 
-const selectableConditions = conditions.filter((condition) => condition !== 'checking');
+/** The other conditions are only offered while an app has them. */
+const usualConditions: readonly Condition[] = ['crashing', 'unhealthy', 'waiting', 'starting', 'running', 'stopped'];
 
 function Conditions({ chosen }: { chosen: readonly Condition[] }) {
   const counts = new Map<Condition, number>();
@@ -163,6 +164,9 @@ function Conditions({ chosen }: { chosen: readonly Condition[] }) {
   for (const each of workloads.value)
     if (matches(each, { ...filter.value, conditions: [] }))
       counts.set(each.condition, (counts.get(each.condition) ?? 0) + 1);
+  const selectableConditions = conditions.filter(
+    (each) => each !== 'checking' && [...usualConditions, ...chosen, ...counts.keys()].includes(each),
+  );
   const toggle = (condition: Condition) =>
     setQuery({
       state: conditions.filter((each) => chosen.includes(each) !== (each === condition)).join(),
@@ -262,8 +266,7 @@ function AppRow({ workload, depth }: { workload: AppSummary; depth: number }) {
       <span role="cell" class="first" style={{ '--depth': depth }}>
         <a href={formatRoute({ page: 'app', id, tab: 'output' })}>{lastPart(id)}</a>
         {pod && <span class="badge">pod</span>}
-        {workload.intercepted && <span class="badge busy">intercepted</span>}
-        {deploying && <span class="badge busy">deploying</span>}
+        {deploying && condition !== 'deploying' && <span class="badge busy">deploying</span>}
         {incident && !diagnosis && (
           <span class={isProblem(incident) ? 'badge troubled' : 'badge'}>{plural(own.length, 'incident')}</span>
         )}
@@ -275,7 +278,7 @@ function AppRow({ workload, depth }: { workload: AppSummary; depth: number }) {
         <span class={`condition ${condition}`}>{condition}</span>
       </span>
       <span role="cell" class={upCount < instances ? 'short' : ''}>
-        {`${upCount} of ${instances}`}
+        {`${workload.isCertain ? upCount : '?'} of ${instances}`}
       </span>
       <span role="cell" class="reason">
         {diagnosis && <DiagnosisText diagnosis={diagnosis} />}

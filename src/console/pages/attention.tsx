@@ -1,13 +1,12 @@
 import { useState } from 'preact/hooks';
 import { isIdInGroup } from '#protocols/marathon/definition/path-id';
-import { urgentWorkloads } from '../data/attention.ts';
-import { incidents } from '../data/incidents.ts';
-import { diagnoses } from '../data/store.ts';
+import { toAppState } from '../../features/app-state/state.ts';
+import { diagnoses, incidents, urgentWorkloads } from '../data/store.ts';
 import { plural } from '../model/format.ts';
 import { selectMainIncident } from '../model/incidents.ts';
-import { conditions } from '../model/reasons.ts';
+import { conditions, toneOf } from '../model/reasons.ts';
 import { formatRoute } from '../model/routes.ts';
-import { type AppSummary, needsAttention } from '../model/workloads.ts';
+import type { AppSummary } from '../model/workloads.ts';
 import { Breakable } from '../parts/breakable.tsx';
 import { IncidentText } from '../parts/incident-text.tsx';
 import { DiagnosisText, NextTry } from '../parts/sentence.tsx';
@@ -39,26 +38,29 @@ export function Attention({ group }: { group: string }) {
 }
 
 function Item({ workload }: { workload: AppSummary }) {
-  const { id, condition, healthy, running, instances, oldInstancesUp } = workload;
-  const diagnosis = needsAttention(workload) ? diagnoses.value.get(id) : undefined;
+  const { id, condition, detail, runtime, healthy, running, instances, oldInstancesUp } = workload;
+  const diagnosis = diagnoses.value.get(id);
   const own = incidents.value.get(id) ?? [];
-  const incident = selectMainIncident(own);
+  const incident = condition === 'degraded' ? selectMainIncident(own) : undefined;
   const app = { page: 'app', id } as const;
   return (
-    <li class={diagnosis ? condition : 'troubled'}>
+    <li class={diagnosis ? toneOf(diagnosis) : condition}>
       <div>
         <a class="condition" href={formatRoute({ ...app, tab: 'output' })}>
           <Breakable>{id}</Breakable>
         </a>
         <div class="count">
-          {diagnosis && oldInstancesUp > 0 ? `new version ${condition}` : `${healthy ?? running} of ${instances} up`}
+          {diagnosis && oldInstancesUp > 0
+            ? `new version ${toAppState(runtime)}`
+            : `${healthy ?? running} of ${instances} up`}
           {diagnosis?.kind === 'ended' && ', '}
-          {diagnosis ? <NextTry diagnosis={diagnosis} /> : `, ${plural(own.length, 'incident')}`}
+          {diagnosis ? <NextTry diagnosis={diagnosis} /> : incident && `, ${plural(own.length, 'incident')}`}
         </div>
       </div>
       <p>
         <span>
-          {diagnosis ? <DiagnosisText diagnosis={diagnosis} /> : incident && <IncidentText incident={incident} />}
+          {diagnosis && <DiagnosisText diagnosis={diagnosis} />}
+          {!diagnosis && (incident ? <IncidentText incident={incident} /> : detail)}
         </span>
       </p>
       <div class="line actions">

@@ -1,7 +1,7 @@
 import { isIdInGroup } from '#protocols/marathon/definition/path-id';
 import { refusalHint } from '../../features/diagnosis/refusal-text.ts';
 import { hasKnownApp } from '../../features/incidents/state.ts';
-import { incidents } from '../data/incidents.ts';
+import { incidents } from '../data/store.ts';
 import { Breakable } from '../parts/breakable.tsx';
 import { IncidentText } from '../parts/incident-text.tsx';
 import { Sentence } from '../parts/sentence.tsx';

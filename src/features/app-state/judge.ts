@@ -3,9 +3,11 @@
 import type { DeploymentInfo } from '#protocols/marathon/types';
 import { isPodStatus, listInstances, listTasks, type Workload, type WorkloadTask } from '#protocols/marathon/workload';
 import type { Diagnosis } from '../diagnosis/diagnose.ts';
-import { type FindTaskNode, usesResources } from '../diagnosis/lost-nodes.ts';
+import { type FindTaskNode, type TaskNode, usesResources } from '../diagnosis/lost-nodes.ts';
 import { isCleanExit } from '../diagnosis/task-end.ts';
+import type { Incident } from '../incidents/types.ts';
 import { countInstances, type InstanceCounts, listDeploymentIds, listUnhealthyTaskIds } from './counts.ts';
+import { chooseState, type Verdict } from './state.ts';
 
 /** How the tasks are doing. During an upgrade, a problem of the new tasks counts although the old ones serve. */
 export type RuntimeState =
@@ -28,7 +30,7 @@ export type RuntimeState =
 /** How the last change went. Old instances still serve if it is `failing` or `cancelled`. */
 type RolloutState = 'done' | 'deploying' | 'failing' | 'cancelled';
 
-export interface WorkloadState {
+export interface WorkloadState extends Verdict {
   workload: Workload;
   runtime: RuntimeState;
   rollout: RolloutState;
@@ -36,7 +38,11 @@ export interface WorkloadState {
   counts: InstanceCounts;
   /** It is false if a task can't report, so that the counts are only what Marathon has heard last. */
   isCertain: boolean;
+  /** The tasks of which Marathon only has an earlier report. */
+  unseenTaskIds: string[];
   diagnosis: Diagnosis | undefined;
+  /** The incidents of the present version, oldest first. */
+  incidents: Incident[];
   hasHealthChecks: boolean;
   unhealthyTaskIds: string[];
   /** The deployments that include the workload, whoever has started them. */
@@ -48,26 +54,49 @@ export interface WorkloadContext {
   deployments?: readonly DeploymentInfo[];
   /** A target's nodes aren't known. */
   findNode?: FindTaskNode | undefined;
+  /** These may be of any app. */
+  incidents?: readonly Incident[] | undefined;
 }
 
-export function judgeWorkload(
-  workload: Workload,
-  { diagnosis, deployments = [], findNode }: WorkloadContext,
-): WorkloadState {
+export function judgeWorkload(workload: Workload, context: WorkloadContext, now = Date.now()): WorkloadState {
+  const { diagnosis, deployments = [], findNode, incidents = [] } = context;
   const nodeOf = ({ host, agentId, ports }: WorkloadTask) => findNode?.(host, agentId, ports);
-  const isCutOff = (task: WorkloadTask) => nodeOf(task)?.isPartitioned === true;
-  const counts = countInstances(workload, (task) => !nodeOf(task)?.down || isCutOff(task));
+  // The tasks of a partitioned node may well be running.
+  const isLive = (task: WorkloadTask) => !nodeOf(task)?.down || nodeOf(task)?.isPartitioned === true;
+  const unseen = listTasks(workload).filter((task) => usesResources(task) && isUnseen(nodeOf(task)));
+  const counts = countInstances(workload, isLive);
   const runtime = diagnosis ? classifyDiagnosis(diagnosis) : classifyCounts(counts);
-  const state = { workload, runtime, counts, diagnosis, deploymentIds: listDeploymentIds(workload, deployments) };
-  return {
-    ...state,
-    rollout: judgeRollout(state),
-    isCertain: !listTasks(workload).filter(usesResources).some(isCutOff),
+  const basics = { workload, runtime, counts, diagnosis, deploymentIds: listDeploymentIds(workload, deployments) };
+  const facts = {
+    ...basics,
+    rollout: judgeRollout(basics),
+    isCertain: !unseen.some(isLive),
+    unseenTaskIds: unseen.map(({ id }) => id),
     hasHealthChecks: isPodStatus(workload)
       ? workload.spec.containers.some(({ healthCheck }) => healthCheck !== undefined)
       : (workload.healthChecks ?? []).length > 0,
     unhealthyTaskIds: listUnhealthyTaskIds(workload),
   };
+  return withIncidents(facts, incidents, now);
+}
+
+/** Completes the judgement, or repeats it with newer incidents. */
+export function withIncidents(
+  facts: Omit<WorkloadState, keyof Verdict | 'incidents'>,
+  all: readonly Incident[],
+  now: number,
+): WorkloadState {
+  const app = { ...facts, incidents: all.filter((incident) => isAboutVersion(incident, facts.workload)) };
+  const { state, detail } = chooseState(app, now);
+  return { ...app, state, detail };
+}
+
+const isUnseen = (node: TaskNode | undefined) => node?.down || node?.isSilent;
+
+/** Incidents are collected less often than versions may come, so those of a replaced one can still be on the list. */
+function isAboutVersion({ app, lastAt }: Incident, workload: Workload): boolean {
+  const changedAt = isPodStatus(workload) ? workload.spec.version : workload.versionInfo?.lastConfigChangeAt;
+  return app === workload.id && (changedAt === undefined || Date.parse(lastAt) >= Date.parse(changedAt));
 }
 
 const runtimeOfKind: Record<string, RuntimeState> = {

@@ -2,7 +2,6 @@
 
 import type { PodContainerStatus, PodInstanceStatus } from '#protocols/marathon/pods';
 import { definitionOf, isPodStatus, listTasks, readContainerHealth } from '#protocols/marathon/workload';
-import type { LostNodes } from '../../components/outage.ts';
 import type { Diagnosis } from '../diagnosis/diagnose.ts';
 import type { WorkloadState } from './judge.ts';
 
@@ -43,15 +42,10 @@ export type LocateTask = (
   agentId: string | undefined,
 ) => Pick<ListedTask, 'host' | 'node'>;
 
-/** Marathon reports the tasks of a node that is down as running and healthy until Mesos notices, which may take minutes. */
-function isOnDownNode({ node }: Pick<ListedTask, 'node'>, lostNodes: LostNodes | undefined): boolean {
-  return node !== undefined && lostNodes?.has(node) === true && !lostNodes.partitioned?.includes(node);
-}
-
-export function toListedApp(state: WorkloadState, locate: LocateTask, lostNodes?: LostNodes): ListedApp {
+export function toListedApp(state: WorkloadState, locate: LocateTask): ListedApp {
   const { workload } = state;
   const tasks = locateTasks(state, locate).map((task) =>
-    isOnDownNode(task, lostNodes) ? { ...task, healthy: undefined } : task,
+    state.unseenTaskIds.includes(task.id) ? { ...task, healthy: undefined } : task,
   );
   return {
     id: workload.id,

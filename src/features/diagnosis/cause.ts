@@ -20,7 +20,7 @@ import {
   type HttpCheck,
 } from './check-failure.ts';
 import { findUnready } from './internal/readiness.ts';
-import { type FindPastEnd, startsOf, taskBefore } from './past-ends.ts';
+import { type FindPastEnd, hasOutlastedCrash, startsOf, taskBefore } from './past-ends.ts';
 import { classifyTaskEnd, describeEnd, type TaskEnd } from './task-end.ts';
 
 /** The responses of Marathon's public API that a diagnosis is based on. */
@@ -344,11 +344,6 @@ function findUnrecoveredFailure(app: AppInfo, history: TaskHistory): AppInfo['la
   return isSuccessor && !hasRecovered(app, current, taskId, history) ? failure : undefined;
 }
 
-/**
- * Adds a margin to a crashed task's running time, because a program doesn't always crash after exactly the same time.
- */
-export const addMargin = (ms: number) => 1.1 * ms + 1000;
-
 /** Whether a task does better than the one of its instance that crashed. */
 function hasRecovered(app: AppInfo, task: Task, crashedTaskId: string, { endOf, at }: TaskHistory): boolean {
   if (task.state !== 'TASK_RUNNING') return false;
@@ -358,7 +353,7 @@ function hasRecovered(app: AppInfo, task: Task, crashedTaskId: string, { endOf, 
   // A new leader of Marathon has no results for a moment.
   const end = endOf(crashedTaskId);
   if (!end) return !isChecked(app);
-  return at - Date.parse(task.startedAt ?? '') > addMargin(end.ranMs);
+  return hasOutlastedCrash(at - Date.parse(task.startedAt ?? ''), end.ranMs);
 }
 
 function findUnhealthyCause(app: AppInfo): Cause | undefined {

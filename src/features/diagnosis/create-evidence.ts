@@ -13,6 +13,7 @@ import { createLostNodesQuery } from '../../cluster/status.ts';
 import type { LostNodes } from '../../components/outage.ts';
 import { findNameserverChange } from '../../runtime/docker/network/resolvers.ts';
 import { statePaths } from '../../runtime/paths.ts';
+import type { Runtime } from '../../runtime/types.ts';
 import { servicesOf } from '../../topology/services.ts';
 import { nodeOfTask, offersPort, taskHost } from '../../topology/task-address.ts';
 import type { ClusterPlan } from '../../topology/types.ts';
@@ -100,22 +101,27 @@ export function createEvidence(
 
 export type DiagnosisContext = Pick<OperationContext, 'env'> & Partial<Pick<OperationContext, 'progress'>>;
 
-export function createEvidenceOptions({ env, progress }: DiagnosisContext, cluster: string): EvidenceOptions {
-  const secrets = () => storedValues(createSecretStore(statePaths(env).cluster(cluster).secretsDir));
-  const projectApps = async () => (await import('../app-index/list.ts')).listProjectApps(env, cluster);
-  return { secrets, projectApps, detail: progress?.detail };
+type ClusterLists = Required<Pick<Destination, 'listSecretValues' | 'listProjectApps'>>;
+
+export function openClusterLists({ env }: DiagnosisContext, cluster: string): ClusterLists {
+  return {
+    listSecretValues: () => storedValues(createSecretStore(statePaths(env).cluster(cluster).secretsDir)),
+    listProjectApps: async () => (await import('../app-index/list.ts')).listProjectApps(env, cluster),
+  };
+}
+
+/** What the evidence needs of a `Destination`. A caller that has asked the runtime already passes on what is lost. */
+export interface EvidenceSource extends Pick<Destination, 'mesos'>, Partial<ClusterLists> {
+  cluster?: ({ plan: ClusterPlan } & ({ runtime: Runtime } | { findLost: FindLost })) | undefined;
 }
 
 /** Returns the sources of information about nodes and tasks that a diagnosis uses. */
 export function createDestinationEvidence(
-  { mesos, cluster, listSecretValues: secrets, listProjectApps: projectApps }: Destination,
+  { mesos, cluster, listSecretValues: secrets, listProjectApps: projectApps }: EvidenceSource,
   options?: EvidenceOptions,
 ): Evidence {
-  return createEvidence(mesos, cluster?.plan, cluster && createLostNodesQuery(cluster), {
-    secrets,
-    projectApps,
-    ...options,
-  });
+  const findLost = cluster && ('findLost' in cluster ? cluster.findLost : createLostNodesQuery(cluster));
+  return createEvidence(mesos, cluster?.plan, findLost, { secrets, projectApps, ...options });
 }
 
 const fetchMasterState = (queryMesos: QueryMesos) => queryMesos((client) => client.state());

@@ -17,6 +17,8 @@ export interface TaskNode {
   down: boolean;
   /** Whether the node runs, but is cut off from the others. */
   isPartitioned?: boolean;
+  /** Whether the node's tasks can't report, because its agent doesn't respond, or no master leads. */
+  isSilent?: boolean;
   /** Whether the node was removed from the cluster. */
   hasLeft?: boolean;
   /** Whether a new leading master waits ten minutes for the node's agent, before it reports its tasks as lost. */

@@ -52,3 +52,11 @@ export function countConsecutiveCrashes(taskId: string, endOf: FindPastEnd): num
   for (let id: string | undefined = taskId; id && isCrash(endOf(id)); id = taskBefore(id)) count++;
   return count;
 }
+
+/** A task that has run for this long has recovered, however long the one before it ran. */
+export const crashMemoryMs = 60_000;
+
+/** Whether a task has run for longer than the one that crashed. A program doesn't always crash after the same time. */
+export function hasOutlastedCrash(upMs: number, crashedAfterMs: number): boolean {
+  return upMs > Math.min(1.1 * crashedAfterMs + 1000, crashMemoryMs);
+}

@@ -3,9 +3,9 @@
 
 import { sleep } from '#support/async/retry';
 import { fallBackTo } from '#support/ignored-errors';
-import { createDestinationEvidence, type EvidenceOptions } from '../diagnosis/create-evidence.ts';
+import { createDestinationEvidence, type EvidenceOptions, type EvidenceSource } from '../diagnosis/create-evidence.ts';
 import type { Destination } from '../targets/destination.ts';
-import { collectIncidents, collectRefusalIncidents, type IncidentQuery } from './collect.ts';
+import { collectIncidents, collectRefusalIncidents, type IncidentQuery, type IncidentSources } from './collect.ts';
 import { createLateExplainer, type LateExplainer } from './internal/late-explanations.ts';
 import { createIncidentTracker } from './internal/tracker.ts';
 import { hasKnownApp } from './state.ts';
@@ -13,7 +13,7 @@ import type { Incident, IncidentUpdate } from './types.ts';
 
 /** Never rejects, since incidents only add to a command's result. @returns undefined if they can't be read */
 export async function fetchIncidents(
-  destination: Destination,
+  destination: EvidenceSource & Pick<IncidentSources, 'marathon'>,
   query: IncidentQuery & Pick<EvidenceOptions, 'onTimeout'> & { signal?: AbortSignal } = {},
 ): Promise<Incident[] | undefined> {
   const evidence = createDestinationEvidence(destination, { onTimeout: query.onTimeout });

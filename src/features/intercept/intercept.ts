@@ -10,11 +10,10 @@ import { DevclusterError } from '#support/errors';
 import { runStep } from '#support/steps/run-steps';
 import { formatEngineOption, nameStatusCommand } from '#support/wording';
 import { createSecretStore } from '../../cluster/data/secret-store.ts';
-import { createLostNodesQuery } from '../../cluster/status.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import { servicesOf } from '../../topology/services.ts';
 import type { ClusterPlan } from '../../topology/types.ts';
-import { describeAppState } from '../app-state/read.ts';
+import { explainApp } from '../app-state/observe.ts';
 import type { OperationContext } from '../context.ts';
 import { declaredVolumes } from '../definitions/volumes.ts';
 import { waitForApps } from '../rollout/wait-for-apps.ts';
@@ -124,9 +123,7 @@ async function waitForRelays(
   const timeout = sleep(replaceTimeoutMs + grantedMs + taskKillGracePeriodSeconds * 1000, session.scope.signal);
   const isReady = Promise.race([session.ready.promise.then(() => true), timeout.then(() => false)]);
   if (await untilAborted(isReady, signal)) return;
-  const reason = await describeAppState(id, marathon, mesos, cluster.plan, createLostNodesQuery(cluster)).catch(
-    () => {},
-  );
+  const reason = await explainApp({ marathon, mesos, cluster }, id);
   throw new DevclusterError('timeout', 'INTERCEPT_TIMEOUT', `No relay has started in place of ${id}`, {
     hint: reason ? `Why: ${reason}` : adaptCommands`See ${nameStatusCommand()} and \`devcluster logs ${id}\`.`,
   });

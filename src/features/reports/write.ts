@@ -14,7 +14,7 @@ import { storedValues } from '../../cluster/data/secret-store.ts';
 import { readServiceLogs } from '../../cluster/nodes/service-logs.ts';
 import { inspectCluster, type StatusDocument } from '../../cluster/status.ts';
 import type { LogLine } from '../../runtime/types.ts';
-import { readDiagnoses } from '../app-state/read.ts';
+import { readDiagnoses, toStatusSource } from '../app-state/observe.ts';
 import type { Definitions } from '../definitions/definition.ts';
 import { findMaskedValues } from '../definitions/masked-values.ts';
 import { listShellValues } from '../definitions/variables.ts';
@@ -121,7 +121,7 @@ export async function writeReport({ files }: Report, folder: string): Promise<st
 
 export function fetchSubjectStatus({ record, runtime, isOwn }: ReportSubject): Promise<StatusDocument> {
   return inspectCluster(record, runtime, {
-    troubles: (marathon, mesos, plan, lost) => readDiagnoses({ marathon, mesos, plan }, { lost, isSelected: isOwn }),
+    troubles: (...found) => readDiagnoses(toStatusSource(undefined, ...found), { isSelected: isOwn }),
   });
 }
 

@@ -14,7 +14,7 @@ import { runStep, type StepHandle } from '#support/steps/run-steps';
 import { isUnreachable } from '../../clients/http.ts';
 import { createNoResponseError, createUnconfirmedChangeError } from '../../clients/timeout.ts';
 import { fetchDeployedDefinitions } from '../../clients/workloads.ts';
-import { defaultStayUpMs } from '../app-state/recovery.ts';
+import { defaultStayUpMs } from '../app-state/stay-up.ts';
 import type { OperationContext } from '../context.ts';
 import { createDestinationEvidence } from '../diagnosis/create-evidence.ts';
 import { listCancelledApps } from '../planner/cancelled-upgrades.ts';

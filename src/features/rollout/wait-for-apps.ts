@@ -14,7 +14,7 @@ import type { OpenCluster } from '../../cluster/context.ts';
 import { computeStartTimeout } from '../../cluster/readiness/wait.ts';
 import { outageOf } from '../../cluster/status.ts';
 import { listDeploymentIds } from '../app-state/counts.ts';
-import { computeStayUpMs } from '../app-state/recovery.ts';
+import { computeStayUpMs } from '../app-state/stay-up.ts';
 import { isServed, type WorkloadCheck, waitForWorkloads } from '../app-state/wait.ts';
 import type { OperationContext } from '../context.ts';
 import { createDestinationEvidence } from '../diagnosis/create-evidence.ts';
@@ -120,7 +120,8 @@ async function pollApps(context: OperationContext, cluster: StartedCluster, dead
     missing = await listMissingApps(destination, check, commandStartedAt);
     const awaitedNames = missing.filter(isWorthWaiting).map(({ id }) => id);
     // When all apps run, one more pause and check shows whether their youngest tasks stay up.
-    const stayUpMs = round.awaitedNames.length > 0 ? computeStayUpMs(check.responses, Date.now()) : 0;
+    const { apps, pods } = check.responses;
+    const stayUpMs = round.awaitedNames.length > 0 ? computeStayUpMs([...apps, ...pods], Date.now()) : 0;
     round = { awaitedNames, pauseMs: awaitedNames.length > 0 ? pollMs : stayUpMs };
     return awaitedNames.length === 0 && stayUpMs > 0 ? ['the youngest tasks'] : awaitedNames;
   };

@@ -61,11 +61,11 @@ async function detectDroppedFields(marathon: MarathonClient, { definitions }: De
 }
 
 /** Selects the apps and pods whose tasks keep ending or are unhealthy, or whose version can't be placed at all. */
-export async function findBrokenApps({ marathon, mesos, cluster }: Destination, ids: string[]): Promise<string[]> {
+export async function findBrokenApps(destination: Destination, ids: string[]): Promise<string[]> {
   if (ids.length === 0) return [];
-  const { readWorkloadStates } = await import('../../app-state/read.ts');
+  const { observeApps } = await import('../../app-state/observe.ts');
   const isSelected = (id: string) => ids.includes(id);
-  const states = await readWorkloadStates({ marathon, mesos, plan: cluster?.plan }, { isSelected });
+  const states = await observeApps(destination, { isSelected });
   return states
     .filter(({ runtime }) => ['crashing', 'finished', 'unhealthy', 'unplaced'].includes(runtime))
     .filter(({ runtime, counts }) => runtime !== 'unplaced' || counts.serving === counts.servingOld)

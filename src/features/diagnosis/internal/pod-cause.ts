@@ -2,7 +2,6 @@ import { type EndedTask, markMemoryKill } from '#protocols/marathon/memory-kills
 import type { PodInstanceStatus, PodStatus, QueuePodItem } from '#protocols/marathon/pods';
 import { isCurrentInstance, listInstances, type WorkloadTask } from '#protocols/marathon/workload';
 import {
-  addMargin,
   awaitLaunch,
   type Cause,
   findDeclinedOffers,
@@ -12,7 +11,7 @@ import {
   type TaskHistory,
 } from '../cause.ts';
 import { usesResources } from '../lost-nodes.ts';
-import { type FindPastEnd, taskBefore } from '../past-ends.ts';
+import { type FindPastEnd, hasOutlastedCrash, taskBefore } from '../past-ends.ts';
 import { classifyTaskEnd, describeEnd } from '../task-end.ts';
 
 /** Why a pod isn't running as it should, without the output of its containers. */
@@ -75,16 +74,13 @@ function findPodCrash(pod: PodStatus, queued: QueuePodItem | undefined, endOf: F
   return end && describePodEnd(pod, end, queued);
 }
 
-/** A pod that has run for this long since its last end counts as running, however long it ran before. */
-const maxRecoveryMs = 60_000;
-
 /** A pod that keeps ending looks fine in between. As with an app, an end counts until the next task does better. */
 export function findUnrecoveredPodEnd(pod: PodStatus, { endOf, at }: TaskHistory): Cause | undefined {
   const previousEndOf = ({ id }: WorkloadTask) => endOf(taskBefore(id) ?? '');
   const isUnproven = (task: WorkloadTask) => {
     const end = previousEndOf(task);
     if (!end || task.isHealthy || !usesResources(task)) return false;
-    return at - Date.parse(task.startedAt ?? '') <= Math.min(addMargin(end.ranMs), maxRecoveryMs);
+    return task.startedAt !== undefined && !hasOutlastedCrash(at - Date.parse(task.startedAt), end.ranMs);
   };
   for (const { tasks } of listInstances(pod).filter(({ isCurrent }) => isCurrent)) {
     const endedIds = tasks.filter(isUnproven).flatMap(({ id }) => taskBefore(id) ?? []);

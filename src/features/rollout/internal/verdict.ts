@@ -3,7 +3,7 @@
 // The verdict ignores the diagnoses of stuck upgrades and pods. They would count as starting apps, which postpone the
 // failure of other apps, and so turn that failure into a timeout.
 import type { DeploymentResult } from '#protocols/marathon/types';
-import { needsUptime, type Workloads } from '../../app-state/recovery.ts';
+import { needsUptime, type Workloads } from '../../app-state/stay-up.ts';
 import { hasOldTasks, type MarathonResponses } from '../../diagnosis/cause.ts';
 import type { Diagnosis } from '../../diagnosis/diagnose.ts';
 import { isStalledUpgrade } from '../../diagnosis/stalled-upgrades.ts';

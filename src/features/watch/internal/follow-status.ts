@@ -2,8 +2,8 @@
 // asks the runtime for the nodes, whose loss Marathon notices late.
 
 import { type AutoResetEvent, createAutoResetEvent } from '#support/async/promises';
-import { sleep } from '#support/async/retry';
 import { fallBackTo } from '#support/ignored-errors';
+import { followChanges } from '../../app-state/observe.ts';
 import type { Incident } from '../../incidents/types.ts';
 import type { WatchStatus } from '../status.ts';
 import type { ObservedApp } from './observe-apps.ts';
@@ -42,7 +42,6 @@ const appsIntervalMs = { unsettled: 2000, settled: 30_000, target: 10_000 };
 const nodesIntervalMs = 3000;
 /** Events come in bursts, and the status must not slow the deployment that causes them. */
 const eventDelayMs = 500;
-const reconnectDelayMs = 2000;
 /** After this time without a response on an idle machine, the apps' last state is no longer shown as their present one. */
 const responseTimeoutMs = 4000;
 
@@ -126,8 +125,8 @@ async function followNodes(follower: Follower, cluster: ClusterSources): Promise
 }
 
 const isWaitingForNode = ({ runtime }: ObservedApp) => runtime === 'unplaced';
-const isAtRest = ({ runtime, deploymentIds }: ObservedApp) =>
-  (runtime === 'running' || runtime === 'stopped') && deploymentIds.length === 0;
+const isAtRest = ({ runtime, deploymentIds, isCertain }: ObservedApp) =>
+  (runtime === 'running' || runtime === 'stopped') && deploymentIds.length === 0 && isCertain;
 
 async function followEvents({ signal, appsDue, nodesDue }: Follower, cluster: ClusterSources): Promise<void> {
   let timer: NodeJS.Timeout | undefined;
@@ -135,15 +134,10 @@ async function followEvents({ signal, appsDue, nodesDue }: Follower, cluster: Cl
     timer = undefined;
     appsDue.set();
   };
-  while (!signal.aborted) {
-    try {
-      for await (const _ of cluster.events(signal)) timer ??= setTimeout(markAppsDue, eventDelayMs);
-    } catch {
-      // The request for the apps finds out whether Marathon responds.
-    }
-    appsDue.set();
-    nodesDue.set();
-    await sleep(reconnectDelayMs, signal).catch(() => {});
-  }
+  const onChange = (isBroken: boolean) => {
+    if (isBroken) for (const { set } of [appsDue, nodesDue]) set();
+    else timer ??= setTimeout(markAppsDue, eventDelayMs);
+  };
+  await followChanges(cluster, onChange, signal);
   clearTimeout(timer);
 }

@@ -4,7 +4,7 @@ import { findAppUrl } from '#protocols/marathon/app-url';
 import { isPodStatus, type Workload } from '#protocols/marathon/workload';
 import { findLocalhostAddress } from '../../../cluster/access/localhost-address.ts';
 import type { WorkloadState } from '../../app-state/judge.ts';
-import { readWorkloadStates } from '../../app-state/read.ts';
+import { observeApps } from '../../app-state/observe.ts';
 import type { Destination } from '../../targets/destination.ts';
 import type { ObservedNodes } from './observe-nodes.ts';
 
@@ -19,12 +19,12 @@ export function createAppObserver(
   destination: Destination,
   isFollowed: (id: string) => boolean,
 ): (nodes: ObservedNodes | undefined) => Promise<ObservedApp[]> {
-  const { marathon, mesos, listSecretValues: secrets } = destination;
   const findAddresses = createAddressFinder(destination);
-  const query = { isSelected: isFollowed, secrets, podVersions: new Map() };
+  const query = { isSelected: isFollowed, podVersions: new Map() };
   return async (nodes) => {
+    const cluster = nodes && { plan: nodes.plan, findLost: async () => nodes.lost };
     const [states, addresses] = await Promise.all([
-      readWorkloadStates({ marathon, mesos, plan: nodes?.plan }, { ...query, lost: nodes?.lost }),
+      observeApps({ ...destination, cluster }, query),
       nodes && findAddresses(nodes),
     ]);
     const findUrl = (workload: Workload) =>

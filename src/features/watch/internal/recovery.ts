@@ -1,13 +1,14 @@
 // Notices that a failed app runs its saved files after all, as it may once its database is up, or another command has run.
 
-import { definitionOf, isPodStatus, type Workload } from '#protocols/marathon/workload';
+import { definitionOf, type Workload } from '#protocols/marathon/workload';
+import { untilAborted } from '#support/async/promises';
+import { sleep } from '#support/async/retry';
 import { fallBackTo } from '#support/ignored-errors';
-import { createRecoveryCheck, recoveryCheckMs } from '../../app-state/recovery.ts';
-import { isStable, type WorkloadCheck, waitForWorkloads } from '../../app-state/wait.ts';
+import { withIncidents } from '../../app-state/judge.ts';
+import { observeApps } from '../../app-state/observe.ts';
+import { computeStayUpMs } from '../../app-state/stay-up.ts';
 import type { OperationContext } from '../../context.ts';
-import { hasOldTasks, type MarathonResponses } from '../../diagnosis/cause.ts';
-import { createDestinationEvidence } from '../../diagnosis/create-evidence.ts';
-import { diagnoseApps } from '../../diagnosis/diagnose.ts';
+import { fetchIncidents } from '../../incidents/follow.ts';
 import { openPrepareRecord } from '../../jobs/prepare-record.ts';
 import { planApp } from '../../planner/plan.ts';
 import { isFailedDeployment } from '../../rollout/deployment-error.ts';
@@ -17,8 +18,10 @@ import type { MemberPlan } from './member-plans.ts';
 /** What is known about an attempt that has failed. */
 export type Attempt = Pick<MemberPlan, 'changes'> & { plan: MemberPlan; error: unknown; needsRestart: boolean };
 
+const checkIntervalMs = 2000;
+
 /**
- * Resolves when two checks in a row have found the same sound tasks of the attempt's definition.
+ * Resolves when the app runs the attempt's definition, and has outlasted its crashes.
  * @throws the signal's reason
  */
 export async function waitForRecovery(
@@ -27,30 +30,23 @@ export async function waitForRecovery(
   attempt: Attempt,
 ): Promise<void> {
   const failedAt = Date.now();
+  const query = { isSelected: (id: string) => id === attempt.plan.id, podVersions: new Map() };
   let failedVersion: string | undefined;
-  const findSoundWorkload = async ({ responses, pendingIds }: WorkloadCheck) => {
-    const [workload] = [...responses.apps, ...responses.pods];
-    const version = workload ? definitionOf(workload).version : '';
+  const hasRecovered = async () => {
+    const [app] = await observeApps(destination, query);
+    const version = app ? definitionOf(app.workload).version : '';
     failedVersion ??= version;
-    if (!workload || !hasDefinition(workload, attempt)) return undefined;
+    if (!app || !['running', 'stopped'].includes(app.state) || !hasDefinition(app.workload, attempt)) return false;
     // Unless Marathon is still trying, an equal definition may run older files, or lack its job.
     const isDeployed = isFailedDeployment(attempt.error) || version !== failedVersion;
-    if (!isDeployed && !(await hasJobSucceeded(context, destination, attempt, failedAt))) return undefined;
-    return pendingIds.length === 0 && (await isSound(destination, responses, workload)) ? workload : undefined;
+    if (!isDeployed && !(await hasJobSucceeded(context, destination, attempt, failedAt))) return false;
+    if (computeStayUpMs([app.workload], Date.now()) > 0) return false;
+    const incidents = (await fetchIncidents(destination, { ...query, needsInspection: () => false })) ?? [];
+    const crashes = incidents.filter(({ kind }) => kind === 'ended');
+    return withIncidents(app, crashes, Date.now()).state !== 'degraded';
   };
-  const hasRecovered = createRecoveryCheck();
-  await waitForWorkloads(destination.marathon, {
-    condition: isStable,
-    isSelected: ({ id }) => id === attempt.plan.id,
-    async listAwaited(check) {
-      const workload = await findSoundWorkload(check).catch(fallBackTo(undefined));
-      return hasRecovered(workload) ? [] : [attempt.plan.id];
-    },
-    pauses: { firstMs: recoveryCheckMs, factor: 1 },
-    timeoutMs: Infinity,
-    retriesErrors: true,
-    signal: context.signal,
-  });
+  while (!(await untilAborted(hasRecovered().catch(fallBackTo(false)), context.signal)))
+    await sleep(checkIntervalMs, context.signal);
 }
 
 /** Another command may have deployed another version, or the same one from a later commit. */
@@ -70,12 +66,4 @@ async function hasJobSucceeded(
   if (plan.jobs.length === 0 || needsRestart || changes.some(({ change }) => change !== 'none')) return false;
   const success = await openPrepareRecord(context, destination, plan.id).readSuccess(plan.jobs.map(({ run }) => run));
   return success !== undefined && success.at > since;
-}
-
-/** A crash-looping app looks fine between two crashes, and only the diagnosis knows when that is over. */
-async function isSound(destination: Destination, responses: MarathonResponses, workload: Workload): Promise<boolean> {
-  if (!isPodStatus(workload) && hasOldTasks(workload)) return false;
-  const evidence = createDestinationEvidence(destination);
-  const diagnoses = await diagnoseApps(responses, evidence).finally(() => evidence.close?.());
-  return diagnoses.length === 0;
 }

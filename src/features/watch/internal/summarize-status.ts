@@ -1,12 +1,12 @@
 // Decides what the status of `deploy --watch` says about each app. Everything in this file is pure.
 
-import { isPodStatus, type Workload } from '#protocols/marathon/workload';
 import { messageOf } from '#support/errors';
 import { summarizeFailure } from '#support/text/error-line';
 import { compareText } from '#support/values/compare';
+import { withIncidents } from '../../app-state/judge.ts';
+import type { Verdict } from '../../app-state/state.ts';
 import type { Incident } from '../../incidents/types.ts';
 import { isFailedDeployment } from '../../rollout/deployment-error.ts';
-import { describeDeployed, type Verdict } from '../describe-app.ts';
 import type { AppSaveState, SaveState } from '../save-state.ts';
 import type { AppStatus, StatusProblem, WatchStatus } from '../status.ts';
 import type { ObservedApp } from './observe-apps.ts';
@@ -51,12 +51,12 @@ function summarizeApp(id: string, app: ObservedApp | undefined, inputs: StatusIn
   if (isUnknown) return { id, state: 'unknown', url: app?.url };
   const save = inputs.saveState.apps.get(id);
   if (!app) return { id, ...judgeUndeployed(save!) };
-  const { workload, url, counts } = app;
-  const incidents = inputs.incidents.filter((incident) => incident.app === id && isAboutVersion(incident, workload));
+  const { url, counts } = app;
   // During an upgrade, old and new instances run side by side.
   const instances = { running: Math.min(counts.running, counts.desired), desired: counts.desired };
   const isReloading = app.runtime === 'unhealthy' && mayBeReloading(inputs.liveSavedAt?.get(id), now);
-  const verdict: Verdict = isReloading ? { state: 'starting' } : describeDeployed(app, incidents, now);
+  const { state, detail } = withIncidents(app, inputs.incidents, now);
+  const verdict: Verdict = isReloading ? { state: 'starting' } : { state, detail };
   return { id, url, instances, ...withSaveState(verdict, save, app) };
 }
 
@@ -92,10 +92,4 @@ function describeError(error: unknown): string {
     .map((line) => line.trim());
   const cause = first.endsWith(':') && (summarizeFailure(others)?.error ?? others.at(-1));
   return cause ? `${first} ${cause}` : first;
-}
-
-/** Incidents are collected less often than saves may come, so those of a replaced version can still be on the list. */
-function isAboutVersion({ lastAt }: Incident, workload: Workload): boolean {
-  const changedAt = isPodStatus(workload) ? workload.spec.version : workload.versionInfo?.lastConfigChangeAt;
-  return changedAt === undefined || Date.parse(lastAt) >= Date.parse(changedAt);
 }

@@ -4,8 +4,14 @@ import { createStyle } from '../../../../src/cli/terminal/style.ts';
 import type { WorkloadState } from '../../../../src/features/app-state/judge.ts';
 import type { ListedTask } from '../../../../src/features/app-state/listing.ts';
 
-const createState = (running: number, desired: number, hasHealthChecks: boolean) =>
-  ({ counts: { running, desired }, hasHealthChecks, isCertain: true }) as WorkloadState;
+const createState = (running: number, desired: number, hasHealthChecks: boolean, unseenTaskIds: string[] = []) =>
+  ({
+    state: 'running',
+    counts: { running, desired },
+    hasHealthChecks,
+    isCertain: true,
+    unseenTaskIds,
+  }) as WorkloadState;
 
 const task = (host: string, state: string): ListedTask => ({
   id: `web.${host}`,
@@ -35,7 +41,7 @@ test('the table of apps leads with the address of a running task, and leaves out
   ];
   const counts = { instances: 3, tasksRunning: 2, tasksHealthy: 0, tasksUnhealthy: 0 };
   const document = { id: '/web', ...counts, version: undefined, deployments: [], tasks };
-  const apps = [{ document, state: createState(1, 3, false), lostNodes: new Set(['node-1']) }];
+  const apps = [{ document, state: createState(1, 3, false, ['web.10.0.0.1']) }];
   expect(formatAppsTable(apps, false, createStyle(false)).split('\n')[1]).toMatch(/10\.0\.0\.3:8000 \+1$/);
 });
 

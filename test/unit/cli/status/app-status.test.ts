@@ -21,6 +21,7 @@ interface Given {
   trouble?: object;
   node?: object;
   agent?: object;
+  isSilent?: true;
   inputs?: object;
 }
 
@@ -46,11 +47,13 @@ function createStatus({ id = '/db', instances = 1, volumes: names = [], incident
     sentence: `GET /${i}/${'long '.repeat(i * 10)}\u001b[2J returned 500`,
     observations: [{ rule: 'last-lines', fact: `It wrote: \`${'x'.repeat(i * 100)}\`` }],
   });
-  const state = judgeWorkload(workload, { diagnosis: given.trouble as never });
+  const findNode = () => ({ name: 'node-1', address: '10.0.0.1', down: false, isSilent: given.isSilent === true });
+  const incidentList = Array.from({ length: incidents }, createIncident) as never;
+  const state = judgeWorkload(workload, { diagnosis: given.trouble as never, findNode, incidents: incidentList }, now);
   const row = {
     document: toListedApp(state, (host) => ({ host, node: 'node-1' })),
     state,
-    incidents: Array.from({ length: incidents }, createIncident),
+    incidents: incidentList,
     url: `http://${id.slice(1)}.dev.localhost:8000/`,
   };
   const agent = { component: 'mesos-agent', ready: true, engine: 'embedded', ...given.agent };
@@ -59,7 +62,7 @@ function createStatus({ id = '/db', instances = 1, volumes: names = [], incident
   const volumes = listAppVolumes(workload, () => 'node-1').map((each) => ({ ...each, bytes: each.id && bytes }));
   const version = { version: 'v2', current: true, commit: 'abcdef012345', branch: 'main' };
   const inputs = { row, cluster, volumes, version, secrets: [], incidentSearch: 'complete', ...given.inputs };
-  return summarizeAppStatus(inputs as unknown as AppStatusInputs, now);
+  return summarizeAppStatus(inputs as unknown as AppStatusInputs);
 }
 
 const window = { isTTY: true, columns: 80, write() {} };
@@ -110,7 +113,7 @@ describe('a status that is too long', () => {
 
 describe('what is unknown', () => {
   it("includes the tasks and volumes of an agent that doesn't respond, though Marathon calls them healthy", () => {
-    const given = { volumes: ['data'], agent: { ready: false } };
+    const given: Given = { volumes: ['data'], agent: { ready: false }, isSilent: true };
     expect(createStatus(given).document).toMatchObject({
       state: 'unknown',
       tasksHealthy: 0,
@@ -122,7 +125,8 @@ describe('what is unknown', () => {
   });
 
   it('includes all tasks while Mesos has no leader', () => {
-    expect(show({ inputs: { cluster: { nodes: [], mesos: { leader: null } } } })).toMatch(/^\/db {2}unknown/);
+    const text = show({ isSilent: true, inputs: { cluster: { nodes: [], mesos: { leader: null } } } });
+    expect(text).toMatch(/^\/db {2}unknown.*Mesos has no leader/s);
   });
 
   it("includes the used space that a node hasn't measured, but not the state", () => {

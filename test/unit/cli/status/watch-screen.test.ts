@@ -25,12 +25,17 @@ describe('the screen of a watched cluster', () => {
       createStyle(false),
     );
   };
-  const trouble = { app: '/app-1', kind: 'ended', sentence: 'exited with 3' };
+  const trouble = { app: '/app-1', kind: 'ended', sentence: 'exited with 3', end: 'exited with 3', lines: [] };
 
   it('lists the apps in a fixed order, each with its diagnosis', () => {
     const size = { columns: 80, rows: 40 };
     const [ill, well] = [draw([trouble], 3, size), draw([], 3, size)];
-    expect(ill.slice(-4)).toEqual(['✔  /app-0  1/1', '✖  /app-1  1/1  exited with 3', '✔  /app-2  1/1', 'Ctrl-C ends']);
+    expect(ill.slice(-4)).toEqual([
+      '✔  /app-0  1/1  running',
+      '✖  /app-1  1/1  crashing: exited with 3',
+      '✔  /app-2  1/1  running',
+      'Ctrl-C ends',
+    ]);
     expect(well.length).toBe(ill.length);
   });
 
@@ -38,7 +43,7 @@ describe('the screen of a watched cluster', () => {
     const lines = draw([trouble], 100, { columns: 80, rows: 20 });
     expect(lines.length).toBeLessThan(20);
     expect(lines.slice(-3)).toEqual([
-      '✖  /app-1  1/1  exited with 3',
+      '✖  /app-1  1/1  crashing: exited with 3',
       '99 more apps run as they should',
       'Ctrl-C ends',
     ]);

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { needsUptime } from '../../../../src/features/app-state/recovery.ts';
+import { needsUptime } from '../../../../src/features/app-state/stay-up.ts';
 
 const secondsAgo = (seconds: number) => new Date(Date.UTC(2030, 0) - seconds * 1000).toISOString();
 

@@ -10,10 +10,13 @@ import type { LostNodes } from '../../../../src/components/outage.ts';
 import { healths, matches } from '../../../../src/console/model/app-list.ts';
 import { createNodeFinder } from '../../../../src/console/model/down-nodes.ts';
 import { describeInstanceCount, needsAttention, summarizeWorkload } from '../../../../src/console/model/workloads.ts';
-import type { WorkloadState } from '../../../../src/features/app-state/judge.ts';
+import { judgeWorkload, type WorkloadContext, type WorkloadState } from '../../../../src/features/app-state/judge.ts';
 import { toListedApp } from '../../../../src/features/app-state/listing.ts';
-import { readWorkloadStates, type StateQuery } from '../../../../src/features/app-state/read.ts';
+import { observeApps, type StateQuery, toStatusSource } from '../../../../src/features/app-state/observe.ts';
+import { type AppState, appStates } from '../../../../src/features/app-state/state.ts';
+import type { FindTaskNode } from '../../../../src/features/diagnosis/lost-nodes.ts';
 import { formatReason } from '../../../../src/features/diagnosis/text.ts';
+import type { Incident } from '../../../../src/features/incidents/types.ts';
 import { summarizeStatus } from '../../../../src/features/watch/internal/summarize-status.ts';
 import { waitForApp } from '../../../../src/fixture/cluster/cluster.ts';
 import { awaitPods, readGroup, restoreGroup } from '../../../../src/fixture/reset/apps.ts';
@@ -29,16 +32,21 @@ const nodes = recorded.addresses.map((address, i) => ({ name: `node-${i + 1}`, a
 const findNode = createNodeFinder(nodes, new Map());
 const toCells = (line = '') => line.split(/ {2,}/);
 
-async function read(id: string, query: StateQuery = {}, cluster = replayCluster()): Promise<WorkloadState> {
-  return (await readWorkloadStates(cluster, { isSelected: (each) => each === id, ...query }))[0]!;
+async function read(
+  id: string,
+  { lost = new Set(), ...query }: StateQuery & { lost?: LostNodes } = {},
+  { marathon, mesos, plan } = replayCluster(),
+): Promise<WorkloadState> {
+  const source = toStatusSource(undefined, marathon as never, mesos, plan, lost);
+  return (await observeApps(source, { isSelected: (each) => each === id, ...query }))[0]!;
 }
 
-function toRow(state: WorkloadState, lost = killedNodes) {
-  return { state, document: toListedApp(state, (host) => ({ host, node: findNode(host)?.name }), lost) };
+function toRow(state: WorkloadState) {
+  return { state, document: toListedApp(state, (host) => ({ host, node: findNode(host)?.name })) };
 }
 
-function showInApps(state: WorkloadState, isTerminal = true, lost = killedNodes): string {
-  const [, line] = formatAppsTable([toRow(state, lost)], false, style, isTerminal).split('\n');
+function showInApps(state: WorkloadState, isTerminal = true): string {
+  const [, line] = formatAppsTable([toRow(state)], false, style, isTerminal).split('\n');
   return toCells(line).slice(1, 3).join(' ');
 }
 
@@ -46,21 +54,24 @@ const showInStatus = ({ diagnosis }: WorkloadState) => (diagnosis ? formatDiagno
 
 function showInAppStatus(state: WorkloadState): string {
   const inputs = { row: toRow(state), cluster: { nodes: [] }, version: undefined, volumes: [], secrets: [] };
-  return toCells(formatHeadline(summarizeAppStatus({ ...inputs, incidentSearch: 'complete' }, recorded.at), style))[1]!;
+  return toCells(formatHeadline(summarizeAppStatus({ ...inputs, incidentSearch: 'complete' }), style))[1]!;
 }
 
-function showOnScreen(state: WorkloadState): string {
-  const lines = renderStatusScreen(
+function renderAppLine(state: WorkloadState): string | undefined {
+  return renderStatusScreen(
     { status: { name: 'a', state: 'running', nodes: [] }, apps: [state] },
     { ...space, clean: String },
     style,
-  );
-  const [mark, , count] = toCells(lines.at(-2));
+  ).at(-2);
+}
+
+function showOnScreen(state: WorkloadState): string {
+  const [mark, , count] = toCells(renderAppLine(state));
   return `${mark} ${count}`;
 }
 
 function showInWatch(state: WorkloadState): string {
-  const inputs = { name: 'a', isMarathonResponding: true, saveState: { apps: new Map() }, incidents: [] };
+  const inputs = { name: 'a', isMarathonResponding: true, saveState: { apps: new Map() }, incidents: state.incidents };
   const [line = ''] = formatStatusLines(
     summarizeStatus({ ...inputs, apps: [{ ...state, url: undefined }] }, recorded.at),
     space,
@@ -116,10 +127,10 @@ const createTable = (resetIfFinished: string) => [
   ['crashing',       '0/1 –',           '✖',    'crashing',  '✖ 0/1',        '✖ crashing',      'exited with 3', 'RESET_TIMEOUT', 'crashing! [unchecked] 0 of 1 running'],
   ['unhealthy',      '1/1 1 unhealthy', '✖',    'unhealthy', '✖ 1/1',        '✖ unhealthy',     'unhealthy',     'RESET_TIMEOUT', 'unhealthy! [unhealthy] 0 of 1 healthy'],
   ['finished',       '0/1 –',           '·',    'finished',  '· 0/1',        '· finished',      'exited with 0', resetIfFinished, 'finished [unchecked] 0 of 1 running'],
-  ['too-large',      '0/1 0 healthy',   '✖',    'waiting',   '✖ 0/1',        '! waiting',       'no node',       'RESET_TIMEOUT', 'waiting! [] 0 of 1 healthy'],
+  ['too-large',      '0/1 0 healthy',   '✖',    'waiting',   '! 0/1',        '! waiting',       'no node',       'RESET_TIMEOUT', 'waiting! [] 0 of 1 healthy'],
   ['stopped',        '0/0 0 healthy',   '',     'stopped',   '· 0/0',        '· stopped',       'resolves',      'resolves',      'stopped [] 0 of 0 healthy'],
-  ['on-killed-node', '0/1 0 healthy',   '…',    'waiting',   '… 0/1',        '! waiting',       'unreachable',   'resolves',      'waiting! [] 0 of 1 healthy'],
-  ['failed-upgrade', '1/1 1 healthy',   '✖',    'outdated',  '✖ 1/1',        '✖ outdated',      'exited with 3', 'RESET_TIMEOUT', 'crashing! [healthy] new version crashing; 1 old instance healthy'],
+  ['on-killed-node', '0/1 0 healthy',   '…',    'waiting',   '! 0/1',        '! waiting',       'unreachable',   'resolves',      'waiting! [] 0 of 1 healthy'],
+  ['failed-upgrade', '1/1 1 healthy',   '✖',    'outdated',  '✖ 1/1',        '✖ outdated',      'exited with 3', 'RESET_TIMEOUT', 'outdated! [healthy] new version crashing; 1 old instance healthy'],
 ];
 
 describe.each(['app', 'pod'])('the %s', (kind) => {
@@ -134,8 +145,9 @@ describe.each(['app', 'pod'])('the %s', (kind) => {
   it('on a partitioned node has an unknown count, also in a pipe', async () => {
     const lost = Object.assign(new Set(['node-3']), { partitioned: ['node-3'] });
     const state = await read(`/${kind}/on-killed-node`, { lost });
-    expect([showInApps(state, true, lost), showOnScreen(state)]).toEqual(['?/1 unknown', '… ?/1']);
-    expect(showInApps(state, false, lost)).toBe('?/1 unknown');
+    expect([showInApps(state), showOnScreen(state)]).toEqual(['?/1 unknown', '! ?/1']);
+    expect(showInApps(state, false)).toBe('?/1 unknown');
+    expect(toRow(state).document.tasksHealthy).toBe(0);
   });
 
   it("that fails during a snapshot isn't marked as broken", async () => {
@@ -150,7 +162,45 @@ describe.each(['app', 'pod'])('the %s', (kind) => {
       whileStopped: '/db',
     };
     const state = await read(app, {}, replayCluster({}, [crash]));
-    expect([showInStatus(state), showOnScreen(state), showInWatch(state)]).toEqual(['·', '· 0/1', '! waiting']);
+    expect([showInStatus(state), showOnScreen(state), showInWatch(state)]).toEqual(['·', '! 0/1', '! waiting']);
+  });
+});
+
+describe.each(['app', 'pod'])('every screen names the same state of the %s', (kind) => {
+  const failure = {
+    kind: 'requests',
+    sentence: 'GET / returned 500',
+    count: 1,
+    lastAt: new Date(recorded.at).toISOString(),
+  };
+  const findSilentNode: FindTaskNode = (host) => ({ ...findNode(host)!, isSilent: true });
+
+  it.each<[string, string, WorkloadContext?]>([
+    ['running', 'healthy'],
+    ['degraded', 'healthy', { incidents: [{ ...failure, app: `/${kind}/healthy` } as Incident] }],
+    ['unknown', 'healthy', { findNode: findSilentNode }],
+    ['crashing', 'crashing'],
+    ['unhealthy', 'unhealthy'],
+    ['finished', 'finished'],
+    ['waiting', 'too-large'],
+    ['waiting', 'on-killed-node'],
+    ['stopped', 'stopped'],
+    ['outdated', 'failed-upgrade'],
+  ])('%s, for the one that is %s', async (word, name, extra) => {
+    const { workload, diagnosis } = await read(`/${kind}/${name}`, { lost: killedNodes });
+    const context = { diagnosis, deployments: recorded.deployments, findNode, ...extra };
+    const state = judgeWorkload(workload, context);
+    const [, row = ''] = formatAppsTable([toRow(state)], false, style).split('\n');
+    const findWord = (text = '') => text.split(/[\s:]+/).find((each) => appStates.includes(each as AppState));
+    const words = {
+      // The cells up to the health have words of their own, and a running app has no note.
+      apps: findWord(toCells(row).slice(3).join(' ')) ?? 'running',
+      appStatus: showInAppStatus(state),
+      statusWatch: findWord(renderAppLine(state)),
+      deployWatch: findWord(showInWatch(state)),
+      console: summarizeWorkload(workload, context).condition,
+    };
+    expect(words).toEqual({ apps: word, appStatus: word, statusWatch: word, deployWatch: word, console: word });
   });
 });
 
@@ -178,7 +228,7 @@ describe('a pod', () => {
   it('whose upgrade was cancelled is outdated', async () => {
     const cluster = replayCluster({ podVersions: recorded.podVersions.map((pod) => ({ ...pod, user: 'earlier' })) });
     const state = await read('/pod/scaled', { podVersions: new Map() }, cluster);
-    expect([showInAppStatus(state), showOnScreen(state)]).toEqual(['outdated', '! 2/2']);
+    expect([showInAppStatus(state), showOnScreen(state)]).toEqual(['outdated', '✖ 2/2']);
   });
 
   it("that was scaled beyond its constraints isn't told to stop old tasks", async () => {

@@ -142,7 +142,7 @@ describe('an app on a node that was lost with the leading master', () => {
 
   it("isn't listed as running and healthy if it is a pod", () => {
     const conditions = [{ name: 'healthy', value: 'true' }];
-    const containers = [{ name: 'web', status: 'TASK_RUNNING', conditions, endpoints: [] }];
+    const containers = [{ name: 'web', containerId: 'pod.web.1', status: 'TASK_RUNNING', conditions, endpoints: [] }];
     const spec = { scaling: { instances: 1 }, containers: [] };
     const pod = { id: '/pod', spec, instances: [{ agentHostname: 'host', containers }] } as unknown as PodStatus;
     const list = (down: string) => listOnNode1(pod, down);

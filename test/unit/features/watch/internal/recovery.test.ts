@@ -42,7 +42,8 @@ function followRecovery(error: Error, readApp: () => object) {
   const stop = new AbortController();
   onTestFinished(() => stop.abort());
   const none = async () => [];
-  const marathon = { appsWithTasks: async () => [readApp()], pods: none, queue: none, deployments: none };
+  const activity = async () => ({ entries: [] });
+  const marathon = { appsWithTasks: async () => [readApp()], pods: none, queue: none, deployments: none, activity };
   const attempt = { error, changes: [], plan: { kind: 'app', id: '/api', definition, jobs: [] } };
   let hasRecovered = false;
   waitForRecovery(

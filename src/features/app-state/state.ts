@@ -1,0 +1,83 @@
+// Chooses the one word by which every screen names an app's state. Everything in this file is pure, and also runs in
+// the browser.
+
+import { isPodStatus, listTasks, type Workload } from '#protocols/marathon/workload';
+import type { Diagnosis } from '../diagnosis/diagnose.ts';
+import { hasOutlastedCrash, taskBefore } from '../diagnosis/past-ends.ts';
+import { describeWithoutCounts } from '../diagnosis/text.ts';
+import { impairsApp, isProblem } from '../incidents/state.ts';
+import type { Incident } from '../incidents/types.ts';
+import type { RuntimeState, WorkloadState } from './judge.ts';
+
+/** The states, those that need attention most first. The manual explains them. */
+export const appStates = [
+  'crashing',
+  'unhealthy',
+  'outdated',
+  'failed',
+  'degraded',
+  'waiting',
+  'unknown',
+  'deploying',
+  'starting',
+  'running',
+  'intercepted',
+  'finished',
+  'stopped',
+] as const;
+export type AppState = (typeof appStates)[number];
+
+export interface Verdict {
+  state: AppState;
+  /** The reason for the state, in one line. */
+  detail?: string | undefined;
+}
+
+export function toAppState(runtime: RuntimeState): AppState {
+  const isWaiting = runtime === 'interrupted' || runtime === 'held' || runtime === 'unplaced' || runtime === 'lost';
+  return isWaiting ? 'waiting' : runtime;
+}
+
+export function chooseState(app: Omit<WorkloadState, keyof Verdict>, now: number): Verdict {
+  const { workload, runtime, rollout, diagnosis, incidents, isCertain } = app;
+  if (!isPodStatus(workload) && workload.intercepted) return { state: isCertain ? 'intercepted' : 'unknown' };
+  const state = rollout === 'failing' ? 'outdated' : toAppState(runtime);
+  if (diagnosis?.kind === 'ended' && runtime === 'finished') return { state, detail: diagnosis.end };
+  if (diagnosis) return { state, detail: describeDiagnosis(diagnosis, incidents) };
+  if (rollout === 'deploying') return { state: 'deploying' };
+  if (rollout === 'cancelled') return { state: 'outdated', detail: 'its upgrade was cancelled; deploy it again' };
+  // A problem or a change is known in any case, but the remaining words claim to know the tasks.
+  if (!isCertain) return { state: 'unknown' };
+  if (runtime !== 'running') return { state };
+  const current = incidents.filter((incident) => isUnrecovered(incident, workload, now));
+  const latest = current.at(-1);
+  if (!latest) return { state: 'running' };
+  const others = current.length > 1 ? ` (and ${current.length - 1} more)` : '';
+  return { state: 'degraded', detail: withCount(latest.sentence, latest.count) + others };
+}
+
+function describeDiagnosis(diagnosis: Diagnosis, incidents: readonly Incident[]): string {
+  const { kind } = diagnosis;
+  // The diagnosis has a countdown, which would be stale at once, and the incidents have the better count.
+  const count = incidents
+    .filter((each) => each.kind === kind && isProblem(each))
+    .reduce((sum, each) => sum + each.count, 0);
+  const starts = kind === 'ended' && diagnosis.starts > 1 ? `start ${diagnosis.starts}: ` : '';
+  const sentence = describeWithoutCounts(diagnosis);
+  return count > 1 ? withCount(sentence, count) : starts + sentence;
+}
+
+/** Whether an incident still concerns an app that runs and has no diagnosis. */
+export function isUnrecovered(incident: Incident, workload: Workload, now: number): boolean {
+  if (!impairsApp(incident) || incident.kind === 'unhealthy') return false;
+  if (incident.kind !== 'ended') return true;
+  // An app may pass its health checks between its crashes. One crash isn't such a loop.
+  if (incident.count < 2) return false;
+  const lastAt = Date.parse(incident.lastAt);
+  const restarts = listTasks(workload).flatMap(({ id, startedAt }) => (taskBefore(id) && startedAt) || []);
+  const usualGapMs = (lastAt - Date.parse(incident.firstAt)) / (incident.count - 1);
+  return !hasOutlastedCrash(now - Math.max(lastAt, ...restarts.map(Date.parse)), usualGapMs);
+}
+
+/** The count comes first, since a narrow window cuts the end off. */
+const withCount = (sentence: string, count: number) => (count > 1 ? `${count}× ${sentence}` : sentence);
