@@ -15,6 +15,7 @@ import { commands } from './commands.ts';
 import { assertWorksWithoutFolder } from './failures/deleted-folder.ts';
 import { formatError, toErrorReport } from './failures/errors.ts';
 import { loadCommand } from './load-command.ts';
+import { withAppIds } from './parsing/app-names.ts';
 import { createCommandLineAdapter } from './parsing/command-name.ts';
 import { type CommandRequest, parseArguments } from './parsing/parse.ts';
 import { createTargetContext } from './resolve-target.ts';
@@ -177,7 +178,7 @@ async function runCommand(io: CliIo, request: CommandRequest, context: CommandCo
   const module = await loadCommand(command.name);
   io.setFollowing?.(options.follow === true || options.watch === true || command.name === 'events');
   try {
-    return (await module.run(context)) ?? exitCodes.ok;
+    return (await module.run(await withAppIds(context, command))) ?? exitCodes.ok;
   } finally {
     if (context.signal.aborted) await Promise.allSettled(context.pendingCleanups ?? []);
     await Promise.all(context.deferredCleanups ?? []);

@@ -41,6 +41,22 @@ it("gives a command the cluster's URLs despite `target use`, and keeps the clust
   expect(await run('apps', '--target', 'local')).toMatchObject([{ id: '/web', tasksRunning: 1 }]);
 });
 
+it('gives an app the same URL each time, or another while that is taken', async ({ workspace, cluster: _ }) => {
+  await writeFile(join(workspace.folder, 'web.json'), JSON.stringify(web));
+  await workspace.run('deploy', 'web.json', '--json').json();
+  const printUrl = () => workspace.spawn('run', '--attach', '--', 'printenv', 'DEVCLUSTER_URL_WEB');
+  const first = await printUrl();
+  expect(first).toMatchObject({ code: 0, stderr: '' });
+
+  const attached = workspace.spawn('run', '--attach');
+  await attached.waitForOutput('DEVCLUSTER_URL_WEB=');
+  const second = await printUrl();
+  attached.child.kill('SIGINT');
+  expect((await attached).stderr).toContain(`DEVCLUSTER_URL_WEB=${first.stdout.trim()}`);
+  expect(second.stdout).toMatch(/^http:/);
+  expect(second.stdout).not.toBe(first.stdout);
+});
+
 it('starts no cluster, and refuses the options of a new one', async ({ workspace }) => {
   const attach = async (...options: string[]) =>
     JSON.parse((await workspace.spawn('run', '--attach', '--json', ...options, '--', 'true')).stdout).error;

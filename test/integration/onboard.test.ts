@@ -41,10 +41,13 @@ describe.skipIf(skipped(missing === undefined, 'onboarding', missing ?? ''))('on
     expect((await workspace.spawn('logs', '/job')).stdout).toContain('the-CONFIGURED the-UNCONFIGURED');
   });
 
-  it('deploys the samples of a new cluster after it has asked for a secret', async ({ workspace: fresh }) => {
+  it('deploys the samples of a new cluster after it has asked once for a secret with two spellings', async ({
+    workspace: fresh,
+  }) => {
     const write = (name: string, content: object) => writeFile(join(fresh.folder, name), JSON.stringify(content));
-    await write('devcluster.yml', { version: 1, nodes: 1, samples: true, apps: ['marathon.json'] });
-    await write('marathon.json', plainApp('/job', { env: { A: '{{secret.A}}' } }));
+    const secrets = { A: { env: 'NOT_SET' } };
+    await write('devcluster.yml', { version: 1, nodes: 1, samples: true, apps: ['marathon.json'], secrets });
+    await write('marathon.json', plainApp('/job', { env: { A: { secret: 'a' } }, secrets: { a: { source: '/A' } } }));
     const terminal = openTerminal([process.execPath, bin, 'onboard'], { cwd: fresh.folder, env: fresh.environment });
     await terminal.sees('Value of A:');
     terminal.type('a\r');

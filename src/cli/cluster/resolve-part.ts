@@ -1,24 +1,8 @@
 import { normalizeId } from '#protocols/marathon/definition/path-id';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
-import type { MarathonClient } from '../../clients/marathon.ts';
-import { isComponent, partOf } from '../../cluster/nodes/parts.ts';
-import { assertAppExists } from '../../features/tasks/app-tasks.ts';
+import { isComponent } from '../../cluster/nodes/parts.ts';
 import type { ClusterPlan } from '../../topology/types.ts';
-
-/** Like `partOf`, but `web` stands for the app `/web` as in other commands, unless a node or component has that name. */
-export async function resolvePart(
-  text: string | undefined,
-  plan: ClusterPlan | undefined,
-  openMarathon: () => Promise<MarathonClient>,
-): Promise<string | undefined> {
-  const part = partOf(text);
-  if (!part || part.includes(':') || isNodeOrService(part, plan)) return part;
-  return openMarathon()
-    .then((marathon) => assertAppExists(marathon, normalizeId(part)))
-    .then(() => `app:${part}`)
-    .catch(() => part);
-}
 
 /** Whether an argument is a component's name, or begins with a node's name. */
 export function isNodeOrService(text: string, plan: ClusterPlan | undefined): boolean {

@@ -3,7 +3,7 @@ import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
 import type { Sandbox } from '../../clients/mesos.ts';
 import { warnOfDaemonMismatch } from '../../cluster/daemon/mismatch.ts';
-import { findNode } from '../../cluster/nodes/parts.ts';
+import { findNode, partOf } from '../../cluster/nodes/parts.ts';
 import { publishedAddress } from '../../components/context.ts';
 import { explainApp } from '../../features/app-state/observe.ts';
 import { createClusterDestination } from '../../features/targets/destination.ts';
@@ -12,7 +12,6 @@ import { describeGroup, fetchIdIndex } from '../../features/tasks/find-workload.
 import { workloadKinds } from '../../features/tasks/resolve-id.ts';
 import type { NodePlan } from '../../topology/types.ts';
 import { type CliCluster, openCluster } from '../cluster/open-cluster.ts';
-import { resolvePart } from '../cluster/resolve-part.ts';
 import { withIdHint } from '../cluster/unknown-node.ts';
 import type { Context } from '../commands.ts';
 
@@ -21,7 +20,7 @@ export async function run(context: Context<'exec'>): Promise<number> {
   const cluster = await openCluster(context);
   await warnOfDaemonMismatch(cluster.context, cluster.record);
   const { runtime, plan } = cluster;
-  const part = (await resolvePart(context.arguments.part, plan, async () => cluster.marathon)) ?? '';
+  const part = partOf(context.arguments.part) ?? '';
   const command = context.arguments.command;
   if (part.startsWith('app:') || part.startsWith('task:')) {
     const id = part.startsWith('app:')

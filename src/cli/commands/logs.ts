@@ -2,6 +2,7 @@ import { isIdInGroup, normalizeId } from '#protocols/marathon/definition/path-id
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError, messageOf, systemCode } from '#support/errors';
 import { warnOfDaemonMismatch } from '../../cluster/daemon/mismatch.ts';
+import { partOf } from '../../cluster/nodes/parts.ts';
 import { readServiceLogs } from '../../cluster/nodes/service-logs.ts';
 import { explainApp } from '../../features/app-state/observe.ts';
 import { followIncidents } from '../../features/incidents/follow.ts';
@@ -13,7 +14,7 @@ import { parseTaskSelection, readSelectedOutput, type TaskSelection } from '../.
 import { createTaskNames } from '../../features/tasks/task-names.ts';
 import type { LogLine, LogQuery } from '../../runtime/types.ts';
 import { type CliCluster, openCluster } from '../cluster/open-cluster.ts';
-import { resolvePart, toAppIds } from '../cluster/resolve-part.ts';
+import { toAppIds } from '../cluster/resolve-part.ts';
 import { withIdHint } from '../cluster/unknown-node.ts';
 import type { Context } from '../commands.ts';
 import { openDestination } from '../deploying/destination.ts';
@@ -27,10 +28,9 @@ import { createTaskLinePrinter, wantsBriefOutput } from '../terminal/task-lines.
 export async function run(context: Context<'logs'>): Promise<void> {
   // The apps of a target can be read without a cluster.
   const ownCluster = await openCluster(context, { allowsIncompatibleNodes: true }).catch(() => undefined);
-  const openMarathon = async () => (await openDestination(context)).marathon;
   const parts = [...new Set(context.arguments.parts)];
   const tasks = context.options.finished ? 'all' : 'latest';
-  const part = parts.length > 1 ? undefined : await resolvePart(parts[0], ownCluster?.plan, openMarathon);
+  const part = parts.length > 1 ? undefined : partOf(parts[0]);
   const selection: TaskSelection | undefined =
     parts.length > 1
       ? { apps: toAppIds('logs', parts, ownCluster?.plan), tasks }

@@ -4,6 +4,7 @@ import { basename, join } from 'node:path';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError, exitCodes } from '#support/errors';
 import { runSteps } from '#support/steps/run-steps';
+import { secretPath } from '../../cluster/data/secret-store.ts';
 import { checkShellProxy } from '../../cluster/doctor/proxy.ts';
 import { findFile } from '../../config/load.ts';
 import { projectNames } from '../../features/definitions/files.ts';
@@ -267,7 +268,8 @@ async function promptForSecrets(context: CommandContext, needed: readonly string
   const cluster = await openCluster(context);
   const { store, sources } = await storeSecrets(context, cluster, await readSecretSources(context, cluster));
   const missing: string[] = [];
-  for (const name of new Set([...Object.keys(sources), ...needed])) if (!(await store.has(name))) missing.push(name);
+  for (const name of new Set([...Object.keys(sources), ...needed.map(secretPath)]))
+    if (!(await store.has(name))) missing.push(name);
   if (missing.length === 0) return;
   context.progress.note(`Enter the missing secrets, which are stored for this cluster only: ${missing.join(', ')}`);
   for (const name of missing) {

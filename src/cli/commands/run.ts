@@ -94,7 +94,7 @@ async function runAttached(context: RunContext): Promise<number> {
   const { cluster, environment } = await attachToCluster(context);
   const { plan, runtime } = cluster;
   const warn = (text: string) => context.progress.warn(text);
-  const forwarder = createAppForwarder(cluster, warn);
+  const forwarder = createAppForwarder(cluster, warn, true);
   const ended = new AbortController();
   runtime.keepTunnelOpen?.(plan, ended.signal);
   try {
@@ -126,8 +126,9 @@ async function serveCommand(
 ): Promise<number> {
   const assignments = Object.entries(variables).map(([key, value]) => `${key}=${value}`);
   const hasCommand = context.arguments.command.length > 0;
+  if (hasCommand) context.progress.detail(`ready: ${assignments.join(' ')}`);
   // A person copies these into an editor's settings, whereas scripts read them from one line.
-  if (!hasCommand && context.options.attach && context.progress.isTerminal)
+  else if (context.options.attach && context.progress.isTerminal)
     context.progress.note([...assignments, 'The URLs work until you press Ctrl-C.'].join('\n'));
   else context.progress.note(`ready: ${assignments.join(' ')}`);
   if (hasCommand) return executeTests(context, cluster, { ...variables, ...markers });

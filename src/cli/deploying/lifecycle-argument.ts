@@ -12,10 +12,7 @@ import { fetchClusterIds, withIdHint } from '../cluster/unknown-node.ts';
 import type { Context } from '../commands.ts';
 import type { LifecycleCommand } from './app-lifecycle.ts';
 
-/**
- * Runs the command on apps if its arguments are ids, and otherwise calls `runOnNodes`. As in `logs`, an id needs its
- * first slash only if a node or a component has that name.
- */
+/** Runs the command on apps if its arguments are ids, and otherwise calls `runOnNodes`. */
 export async function runOnAppsOrNodes(
   context: Context<'start'>,
   command: LifecycleCommand,
@@ -31,14 +28,12 @@ export async function runOnAppsOrNodes(
   if (texts.length > 1) return runOnApps(toAppIds(command, texts, (await readRecord())?.plan));
   const [text] = texts;
   if (!text || isComponent(text)) return runOnNodes();
-  const id = normalizeId(text);
-  if (text.startsWith('/')) return runOnApps([id]);
+  if (text.startsWith('/')) return runOnApps([normalizeId(text)]);
   const record = await readRecord();
   if (!isPlanned(record) || record.phase === 'kept') return runOnNodes();
   const { plan } = record;
   if (plan.nodes.some(({ name }) => name === text.split('/')[0])) return runOnNodes();
   const ids = await fetchClusterIds(plan);
-  if (ids?.has(id)) return runOnApps([id]);
   const hint = adaptCommands`Apps can't be looked up, since Marathon doesn't respond. If you mean one, run \`devcluster start\` first.`;
   return withIdHint({ text, plan, hint: ids ? undefined : hint }, runOnNodes);
 }

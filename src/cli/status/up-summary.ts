@@ -64,8 +64,10 @@ export function formatUpSummary(
       ...changes,
       suggestions,
     );
-  const addresses = [...(appTable ? [style.bold('Apps:'), appTable] : []), style.bold('Servers:'), ...servers];
-  return join([...addresses, ...suggestions], ...changes, [...engine, ready]);
+  const appLines = appTable ? [style.bold('Apps:'), appTable] : [];
+  // The user has seen the servers and the tips when the cluster started.
+  if (outcome === 'unchanged') return join(appLines, accessNotes.filter(Boolean), ...changes, [ready]);
+  return join([...appLines, style.bold('Servers:'), ...servers, ...suggestions], ...changes, [...engine, ready]);
 }
 
 function listChangedApps(deployed: readonly Deployed[]): { apps: string[]; removed: string[] } {

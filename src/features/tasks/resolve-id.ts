@@ -34,3 +34,9 @@ export function findBySuffix(id: string, ids: readonly string[]): string | undef
   const matches = ids.filter((each) => each.endsWith(id));
   return matches.length === 1 ? matches[0] : undefined;
 }
+
+/** Lists the ids that a name without its first slash may stand for. An exact id is the only match. */
+export function matchShortName(name: string, index: IdIndex): string[] {
+  const id = `/${name}`;
+  return index.has(id) ? [id] : [...index.keys()].filter((each) => each.endsWith(id)).sort();
+}

@@ -2,6 +2,7 @@
 // Such a port needs no resolver, `Host` header or console, and closes with its owner. Tasks are looked up for each
 // connection, so a request after a deployment reaches the new version.
 
+import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { buildAppPath } from '#protocols/marathon/id-routes';
@@ -53,8 +54,15 @@ const attemptTimeoutMs = 2_000;
 /** A published port closes a connection within this time if its task doesn't listen. A starting task gets more margin. */
 const refusalDelayMs = { unknown: 250, starting: 1_000 };
 
-/** @param warn receives the reason for which a connection is reset */
-export function createAppForwarder(cluster: OpenCluster, warn: (text: string) => void): AppForwarder {
+/**
+ * @param warn receives the reason for which a connection is reset
+ * @param keepsPorts whether an app gets the same port from each forwarder, if that port is free
+ */
+export function createAppForwarder(
+  cluster: OpenCluster,
+  warn: (text: string) => void,
+  keepsPorts = false,
+): AppForwarder {
   const closing = new AbortController();
   const state: ForwarderState = {
     cluster,
@@ -73,7 +81,7 @@ export function createAppForwarder(cluster: OpenCluster, warn: (text: string) =>
         throw new DevclusterError('notFound', 'NO_ADDRESS', `${id} has no TCP port on its node`, {
           hint: 'Give it an item in `portDefinitions`, or `"hostPort": 0` in a port mapping or an endpoint.',
         });
-      if (!urls.has(id)) urls.set(id, listen(state, workload));
+      if (!urls.has(id)) urls.set(id, listen(state, workload, keepsPorts ? choosePort(cluster.record.name, id) : 0));
       return urls.get(id)!;
     },
     close() {
@@ -85,7 +93,14 @@ export function createAppForwarder(cluster: OpenCluster, warn: (text: string) =>
   };
 }
 
-async function listen(state: ForwarderState, workload: Workload): Promise<string> {
+/** These ports lie above those that Marathon gives its first services, and below those of clusters and of the system. */
+const keptPorts = { first: 12_000, count: 8000 };
+
+function choosePort(cluster: string, id: string): number {
+  return keptPorts.first + (createHash('sha256').update(`${cluster}${id}`).digest().readUInt32BE() % keptPorts.count);
+}
+
+async function listen(state: ForwarderState, workload: Workload, preferredPort: number): Promise<string> {
   const { network, clients, servers, closed } = state;
   const findBackends = createBackendLookup(state.cluster, workload);
   const server = createServer({ allowHalfOpen: true, noDelay: true }, (client) => {
@@ -101,7 +116,8 @@ async function listen(state: ForwarderState, workload: Workload): Promise<string
     upstream.catch((error) => signal.aborted || state.warn(`${workload.id} can't be reached: ${messageOf(error)}`));
     void spliceSockets(client, upstream);
   });
-  await network.listen(server, { host: '127.0.0.1', port: 0 });
+  const listenOn = (port: number) => network.listen(server, { host: '127.0.0.1', port });
+  await listenOn(preferredPort).catch(() => listenOn(0));
   // A program that never stops its cluster must still be able to end.
   servers.add(server.unref().on('error', () => {}));
   if (closed.aborted) server.close();

@@ -43,7 +43,7 @@ export const inspectionTopics = {
         "In a pipe, it begins with a part of its task's id, or with the app's id if you name several apps, and " +
         '`!` marks the lines from stderr.',
       '--since relies on the timestamps that a task prints. If a task prints none, all of its output is shown.',
-      "You can leave out an app's first slash, unless a node or a component has the same name.",
+      'A short name such as `api` is enough if it is unique. An exact id, a node or a service wins.',
     ],
     page: 'debugging/logs.md',
   },

@@ -155,7 +155,10 @@ describe('the summary of `up`', () => {
     [true, ['/catalog/postgres', '/samples'], '/samples'],
     [false, ['/catalog/postgres', '/web'], '/web'],
   ])('suggests logs (terminal: %s) among %j of %s', async (isTerminal, apps, suggested) => {
-    const lines = await summarize({ deployed: [success(apps, [])] }, { isTerminal, suggestsCommands: true });
+    const lines = await summarize(
+      { outcome: 'created', deployed: [success(apps, [])] },
+      { isTerminal, suggestsCommands: true },
+    );
     expect(lines).toContain(`  devcluster logs ${suggested}`);
   });
 
@@ -166,13 +169,23 @@ describe('the summary of `up`', () => {
 
   it('suggests the logs of a failing app', async () => {
     const diagnoses = [{ app: '/api', kind: 'ended', sentence: 'It crashes.' }] as Diagnosis[];
-    const lines = await summarize(changed, { isTerminal: true, suggestsCommands: true, diagnoses });
+    const lines = await summarize(
+      { ...changed, outcome: 'created' },
+      { isTerminal: true, suggestsCommands: true, diagnoses },
+    );
     expect(lines).toContain('  devcluster logs /api');
   });
 
   it('begins with the apps in a terminal', async () => {
-    expect(await summarize(changed, { urls, isTerminal: true })).toEqual([
-      ...['Apps:', '  /web  http://web/', '  /db', 'Servers:', ...servers, '', '  Removed: /old', '', engine],
+    expect(await summarize({ ...changed, outcome: 'created' }, { urls, isTerminal: true })).toEqual([
+      ...['Apps:', '  /web  http://web/', '  /db', 'Servers:', ...servers, '', '  Removed: /old', ''],
+      "Cluster 'test' is ready in 1.00 s",
+    ]);
+  });
+
+  it('has neither servers nor tips in a terminal if the cluster was running', async () => {
+    expect(await summarize(changed, { urls, isTerminal: true, suggestsCommands: true })).toEqual([
+      ...['Apps:', '  /web  http://web/', '  /db', '', '  Removed: /old', ''],
       "Cluster 'test' is ready; only apps were changed (1.00 s)",
     ]);
   });
