@@ -39,11 +39,11 @@ export function matches(workload: AppSummary, filter: AppFilter): boolean {
   return words.every((word) => searched.includes(word));
 }
 
-function fitsHealth({ healthy, unhealthy }: AppSummary, health: AppFilter['health']): boolean {
+function fitsHealth({ healthy, unhealthy, isCertain }: AppSummary, health: AppFilter['health']): boolean {
   if (health === 'any') return true;
   if (health === 'unchecked') return healthy === undefined;
   if (health === 'unhealthy') return unhealthy > 0;
-  return healthy !== undefined && healthy > 0 && unhealthy === 0;
+  return isCertain && healthy !== undefined && healthy > 0 && unhealthy === 0;
 }
 
 function labelsOf(labels: Readonly<Record<string, string>>): string[] {

@@ -53,7 +53,9 @@ function AppChoices({ selectedApps }: { selectedApps: readonly string[] }) {
                 {id}
               </strong>
               <span class={`condition ${condition}`} title={condition}>
-                {condition === 'checking' ? condition : `${healthy ?? running} of ${instances}`}
+                {condition === 'checking' || condition === 'unknown'
+                  ? condition
+                  : `${healthy ?? running} of ${instances}`}
               </span>
               <span class="soft small">
                 {crashes &&

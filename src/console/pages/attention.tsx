@@ -52,7 +52,7 @@ function Item({ workload }: { workload: AppSummary }) {
         <div class="count">
           {diagnosis && oldInstancesUp > 0
             ? `new version ${toAppState(runtime)}`
-            : `${healthy ?? running} of ${instances} up`}
+            : `${workload.isCertain ? (healthy ?? running) : '?'} of ${instances} up`}
           {diagnosis?.kind === 'ended' && ', '}
           {diagnosis ? <NextTry diagnosis={diagnosis} /> : incident && `, ${plural(own.length, 'incident')}`}
         </div>

@@ -17,6 +17,7 @@ import {
   type EvidenceOptions,
   type EvidenceSource,
   openClusterLists,
+  toLostQuery,
 } from '../diagnosis/create-evidence.ts';
 import type { Diagnosis } from '../diagnosis/diagnose.ts';
 import { fetchMarathonState } from '../diagnosis/fetch.ts';
@@ -41,14 +42,23 @@ export interface StateQuery extends InspectionScope, Pick<EvidenceOptions, 'deta
 
 /** Rejects if Marathon doesn't respond. The apps come before the pods. */
 export async function observeApps(source: AppSource, query: StateQuery = {}): Promise<WorkloadState[]> {
-  const [{ responses, diagnoses, findNode }, silentNodes, incidents] = await Promise.all([
-    diagnose(source, query),
-    source.cluster && findSilentNodes(source.cluster.plan),
+  const findLost = source.cluster && toLostQuery(source.cluster);
+  const lost = findLost?.(false);
+  // Only a thorough query, which also finds stopped agents, asks the runtime again.
+  const cluster = source.cluster && {
+    ...source.cluster,
+    findLost: (isThorough: boolean) => (isThorough ? findLost!(true) : lost!),
+  };
+  const [{ responses, diagnoses, findNode }, silentNodes = [], incidents] = await Promise.all([
+    diagnose({ ...source, cluster }, query),
+    lost?.then((names) => findSilentNodes(cluster!.plan, names)),
     query.incidents,
   ]);
-  const findReportingNode: FindTaskNode = (...task) => {
-    const node = findNode?.(...task);
-    return node && { ...node, isSilent: silentNodes?.includes(node.name) === true };
+  const findReportingNode: FindTaskNode = (host = '', ...rest) => {
+    const node = findNode?.(host, ...rest);
+    // If nodes share an address, a task without ports may be on any of them.
+    const isSilent = node ? silentNodes.includes(node.name) : silentNodes.length > 0;
+    return { name: host, address: host, down: false, ...node, isSilent };
   };
   const { apps, pods, deployments } = responses;
   return [...apps, ...pods]
@@ -70,22 +80,26 @@ async function diagnose(source: AppSource, query: StateQuery) {
   return { responses, diagnoses, findNode };
 }
 
-const probeTimeoutMs = 2000;
+/** While all nodes run, a service that doesn't respond is most likely slow. Otherwise it may wait for a lost node. */
+const probeTimeoutMs = { whileAllRun: 5000, withLostNode: 1000 };
 
 /** Lists the nodes whose tasks can't report to Marathon, because their agent isn't ready, or no master leads. */
-async function findSilentNodes({ nodes }: ClusterPlan): Promise<string[]> {
-  const limits = { timeoutMs: probeTimeoutMs * readCpuContention() };
+async function findSilentNodes({ nodes }: ClusterPlan, lost: LostNodes): Promise<string[]> {
+  const timeoutMs = probeTimeoutMs[lost.size > 0 ? 'withLostNode' : 'whileAllRun'] * readCpuContention();
   const probeAll = (component: Component) =>
     Promise.all(
       nodes.flatMap((node) =>
         servicesOf(node)
           .filter((service) => service.component === component)
-          .map(async (service) => ({ name: node.name, health: await probe(service, node, limits) })),
+          .map(async (service) => ({
+            name: node.name,
+            health: lost.has(node.name) ? undefined : await probe(service, node, { timeoutMs }),
+          })),
       ),
     );
   const [agents, masters] = await Promise.all([probeAll('mesos-agent'), probeAll('mesos-master')]);
-  const hasLeader = masters.some(({ health }) => health.ready && health.leader);
-  return agents.filter(({ health }) => !hasLeader || !health.ready).map(({ name }) => name);
+  const hasLeader = masters.some(({ health }) => health?.ready && health.leader);
+  return agents.filter(({ health }) => !hasLeader || !health?.ready).map(({ name }) => name);
 }
 
 /** Like `observeApps`, but only says why apps don't run. */

@@ -74,7 +74,8 @@ export function isUnrecovered(incident: Incident, workload: Workload, now: numbe
   // An app may pass its health checks between its crashes. One crash isn't such a loop.
   if (incident.count < 2) return false;
   const lastAt = Date.parse(incident.lastAt);
-  const restarts = listTasks(workload).flatMap(({ id, startedAt }) => (taskBefore(id) && startedAt) || []);
+  const successors = listTasks(workload).filter(({ id }) => taskBefore(id)?.startsWith(incident.taskId));
+  const restarts = successors.flatMap(({ startedAt }) => startedAt ?? []);
   const usualGapMs = (lastAt - Date.parse(incident.firstAt)) / (incident.count - 1);
   return !hasOutlastedCrash(now - Math.max(lastAt, ...restarts.map(Date.parse)), usualGapMs);
 }

@@ -120,8 +120,11 @@ export function createDestinationEvidence(
   { mesos, cluster, listSecretValues: secrets, listProjectApps: projectApps }: EvidenceSource,
   options?: EvidenceOptions,
 ): Evidence {
-  const findLost = cluster && ('findLost' in cluster ? cluster.findLost : createLostNodesQuery(cluster));
-  return createEvidence(mesos, cluster?.plan, findLost, { secrets, projectApps, ...options });
+  return createEvidence(mesos, cluster?.plan, cluster && toLostQuery(cluster), { secrets, projectApps, ...options });
+}
+
+export function toLostQuery(cluster: NonNullable<EvidenceSource['cluster']>): FindLost {
+  return 'findLost' in cluster ? cluster.findLost : createLostNodesQuery(cluster);
 }
 
 const fetchMasterState = (queryMesos: QueryMesos) => queryMesos((client) => client.state());

@@ -44,7 +44,7 @@ export interface FollowedIncidents {
   /** Whether the follower knows that an incident is harmless. Only its recovery is then reported. */
   isExcused?(incident: Incident): boolean;
   onUpdate(update: IncidentUpdate): void;
-  /** Is called after each collection, with the incidents that have been reported and are still on record. */
+  /** Is called after each collection, with the incidents that are on record and not excused. */
   onCollected?: ((incidents: readonly Incident[]) => void) | undefined;
 }
 
@@ -78,8 +78,7 @@ export async function followIncidents(destination: Destination, options: Followe
   while (!signal.aborted) {
     const incidents = await fetchIncidents(destination, query);
     for (const incident of incidents ?? []) report(incident);
-    if (incidents)
-      options.onCollected?.(incidents.filter((incident) => !tracker.isNew(incident) && !isExcused(incident)));
+    if (incidents) options.onCollected?.(incidents.filter((incident) => !isExcused(incident)));
     if (!signal.aborted) void explainer.retry();
     await sleep(destination.cluster ? intervalMs.cluster : intervalMs.target, signal).catch(() => {});
   }

@@ -53,7 +53,9 @@ function summarizeApp(id: string, app: ObservedApp | undefined, inputs: StatusIn
   if (!app) return { id, ...judgeUndeployed(save!) };
   const { url, counts } = app;
   // During an upgrade, old and new instances run side by side.
-  const instances = { running: Math.min(counts.running, counts.desired), desired: counts.desired };
+  const instances = app.isCertain
+    ? { running: Math.min(counts.running, counts.desired), desired: counts.desired }
+    : undefined;
   const isReloading = app.runtime === 'unhealthy' && mayBeReloading(inputs.liveSavedAt?.get(id), now);
   const { state, detail } = withIncidents(app, inputs.incidents, now);
   const verdict: Verdict = isReloading ? { state: 'starting' } : { state, detail };

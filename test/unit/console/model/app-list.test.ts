@@ -19,6 +19,7 @@ function workload(id: string, changes: Partial<AppSummary> = {}): AppSummary {
     nodes: [],
     labels: {},
     deploying: false,
+    isCertain: true,
     ...changes,
   };
 }

@@ -29,10 +29,15 @@ it.each([
 ])('applies one rule to the diagnosis and the incidents of a task that %s', (_, ranSeconds, upSeconds, isBack) => {
   const responses = { queue: [], deployments: [], at: startedAt + 1000 * upSeconds };
   const cause = findAppCause(app, responses, () => ({ state: 'TASK_FAILED', ranMs: 1000 * ranSeconds }));
-  const crashes = createIncident({ kind: 'ended', count: 2, firstAt: toTime(-8 - ranSeconds) });
+  const crashes = createIncident({ kind: 'ended', taskId: taskId(7), count: 2, firstAt: toTime(-8 - ranSeconds) });
   expect([cause?.kind, judge([crashes], upSeconds).state]).toEqual(
     isBack ? [undefined, 'running'] : ['ended', 'degraded'],
   );
+});
+
+it("isn't degraded again by old crashes when a task is relaunched for another reason", () => {
+  const crashes = { kind: 'ended', taskId: taskId(6), count: 2, firstAt: toTime(-320), lastAt: toTime(-300) };
+  expect(judge([createIncident(crashes)], 1).state).toBe('running');
 });
 
 it("isn't degraded by a refused connection, or by an incident of another app or an earlier version", () => {
