@@ -1,6 +1,7 @@
 // Turns Marathon's error responses into errors with a code and a hint.
 
 import { explainErrors, explainMessage, hasMistypedPlaceholder } from '#protocols/marathon/definition/explain';
+import { suggestRoleEdit } from '#protocols/marathon/definition/role-hint';
 import type { ErrorBody } from '#protocols/marathon/types';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
@@ -71,16 +72,11 @@ function hintOnLock(): string {
   });
 }
 
-const dcosHint = `On a local cluster, \`platform: dcos\` in ${nameSettings()} runs the definition unchanged.`;
-
 /** Chooses a hint for a rejected definition. Marathon's errors have no codes, so this goes by its message. @internal */
 export function chooseRejectionHint(message: string, path: string, hasPlaceholder: boolean): string {
-  if (/cannot have the role \*/.test(message)) {
-    const [, group] = /^\/v2\/(?:groups\/([^/?]+)|apps\/([^/?%]+)(?:\/|%2F))/.exec(path)?.filter(Boolean) ?? [];
-    return group
-      ? `What keeps data has the role of its top-level group: add "role": "${group}". ${dcosHint}`
-      : `What keeps data has the role of its top-level group, so it has to be in one: "id": "/data/db", "role": "data". ${dcosHint}`;
-  }
+  const [, group] = /^\/v2\/(?:groups\/([^/?]+)|apps\/([^/?%]+)(?:\/|%2F))/.exec(path)?.filter(Boolean) ?? [];
+  const roleEdit = suggestRoleEdit(message, group);
+  if (roleEdit) return roleEdit;
   if (/persistent volumes (?:configured may not|can not be) change/i.test(message))
     return adaptCommands`Its processors, memory, disk and ports are reserved with its data. Keep them, or deploy another app beside it. On your own cluster, which has a trash, you can also run \`devcluster remove\`, ${describeNextAttempt('deploy it again')}, and get the data back with \`devcluster trash restore\`.`;
   if (/change the role for existing reservations/.test(message))

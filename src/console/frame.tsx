@@ -14,6 +14,7 @@ import { InternalsPage } from './pages/internals.tsx';
 import { NewPage } from './pages/new.tsx';
 import { NodesPage } from './pages/nodes.tsx';
 import { TaskOutputPage } from './pages/task-output.tsx';
+import { ChangeQuestion } from './parts/change.tsx';
 import { Notices } from './parts/notices.tsx';
 import { Sentence } from './parts/sentence.tsx';
 import { Ago, now } from './parts/time.tsx';
@@ -29,6 +30,7 @@ export function Frame() {
         <ConnectionBar />
       </div>
       <main tabIndex={-1}>{renderPage(route.value)}</main>
+      <ChangeQuestion />
       <Notices />
     </div>
   );

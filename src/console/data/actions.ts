@@ -25,7 +25,7 @@ import {
 } from './arrival.ts';
 import { keepHealthyTasks } from './failed-upgrades.ts';
 import { readDeployments, readSomeApps, readVersion } from './marathon.ts';
-import { type ChangeCall, getJson, RequestError } from './requests.ts';
+import { type ChangeCall, RequestError } from './requests.ts';
 import { submitOnce } from './submit-once.ts';
 
 const appPath = (id: string) => `marathon${buildAppPath(id)}`;
@@ -101,7 +101,7 @@ async function preparePatch(id: string, fields: Record<string, unknown>): Promis
 }
 
 /** What can be done to apps and pods alike. */
-export interface WorkloadOperations {
+interface WorkloadOperations {
   scale(instances: number, force: boolean): Promise<unknown>;
   /** Replaces all instances. */
   restart(force: boolean): Promise<unknown>;
@@ -238,16 +238,14 @@ export async function stopDeployment(id: string): Promise<unknown> {
  * Reverts a deployment by starting another one.
  * @param affectedIds the deployment's apps and pods
  */
-export async function undoDeployment(id: string, affectedIds: readonly string[]): Promise<{ version: string }> {
+export async function undoDeployment(id: string, affectedIds: readonly string[]): Promise<unknown> {
   await prepareCancellation(id);
-  const result = await submitOnce({
+  return submitOnce({
     name: 'undoing the deployment',
     method: 'DELETE',
     path: `marathon/v2/deployments/${id}?${purposeParameter}=rollback`,
     prepareCheck: () => prepareUndoCheck(id, affectedIds),
   });
-  // If the response was lost, the root group has the version of the latest change.
-  return (result ?? (await getJson('marathon/v2/groups').catch(() => ({ version: '' })))) as { version: string };
 }
 
 export type NodeAction = 'kill' | 'pause' | 'resume' | 'partition' | 'heal' | 'start';

@@ -1,19 +1,32 @@
-import { appFields, responseOnlyFields } from '#protocols/marathon/app-fields';
+import { type AppField, appFields, omitResponseFields } from '#protocols/marathon/app-fields';
+import type { FieldErrors } from '#protocols/marathon/types';
 
 /** The most important members. */
 const leadingKeys = ['id', 'cmd', 'args', 'container', 'instances', 'cpus', 'mem', 'env', 'labels', 'healthChecks'];
 
-/** A definition as a user would write it: without defaults, and with the most important members first. */
+/** Without one of these, an app gets a port, or a value that depends on its group or on Marathon's version and flags. */
+const keysWithoutFixedDefault = ['portDefinitions', 'role', 'acceptedResourceRoles', 'maxLaunchDelaySeconds'];
+
+/**
+ * A definition as a user would write it, with the most important members first. The editor saves this text, so it only
+ * lacks members that Marathon fills in again with the same value.
+ */
 export function formatDefinition(definition: object): string {
-  const defaults = appFields as Readonly<Record<string, { default?: unknown }>>;
-  const entries = Object.entries(definition).filter(([key, value]) => {
-    if (responseOnlyFields.has(key) || isEmpty(value)) return false;
-    if (leadingKeys.includes(key)) return true;
-    return JSON.stringify(defaults[key]?.default) !== JSON.stringify(value);
+  // The defaults are those of apps. A pod without `networks`, for example, isn't in the host's network.
+  const fields: Readonly<Record<string, AppField>> = 'containers' in definition ? {} : appFields;
+  const entries = Object.entries(omitResponseFields(definition)).filter(([key, value]) => {
+    if (keysWithoutFixedDefault.includes(key)) return value !== null;
+    if (isEmpty(value)) return false;
+    return leadingKeys.includes(key) || JSON.stringify(fields[key]?.default) !== JSON.stringify(value);
   });
   const rank = (key: string) => (leadingKeys.includes(key) ? leadingKeys.indexOf(key) : leadingKeys.length);
   entries.sort(([a], [b]) => rank(a) - rank(b));
   return `${JSON.stringify(Object.fromEntries(entries), null, 2)}\n`;
+}
+
+/** Words Marathon's errors about fields, whose own message is only “Invalid JSON” or “Object is not valid”. */
+export function describeFields(fields: readonly FieldErrors[]): string {
+  return fields.map(({ path, errors }) => `${path}: ${errors.join('; ')}`).join('. ');
 }
 
 function isEmpty(value: unknown): boolean {

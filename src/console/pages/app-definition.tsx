@@ -1,8 +1,5 @@
-import { buildAppPath } from '#protocols/marathon/id-routes';
-import type { PodJson } from '#protocols/marathon/pods';
-import type { AppInfo } from '#protocols/marathon/types';
 import { replaceApp, replacePod } from '../data/actions.ts';
-import { getJson } from '../data/requests.ts';
+import { readPods, readSomeApps } from '../data/marathon.ts';
 import { apps, pods } from '../data/store.ts';
 import { formatDefinition } from '../model/definitions.ts';
 import { DefinitionForm } from './definition-form.tsx';
@@ -13,12 +10,11 @@ export function DefinitionTab({ id }: { id: string }) {
   const pod = pods.value.get(id);
   const definition = app ?? pod?.spec;
   if (!definition) return null;
-  const latest = async () =>
-    formatDefinition(
-      app
-        ? (await getJson<{ app: AppInfo }>(`marathon${buildAppPath(id)}`)).app
-        : await getJson<PodJson>(`marathon/v2/pods${encodeURI(id)}`),
-    );
+  const latest = async () => {
+    const stored = app ? (await readSomeApps([id])).get(id) : (await readPods()).get(id)?.spec;
+    if (!stored) throw new Error(`${id} has been removed meanwhile`);
+    return formatDefinition(stored);
+  };
   return (
     <DefinitionForm
       name={id}

@@ -14,7 +14,7 @@ import { plural } from '../model/format.ts';
 import { toneOf } from '../model/reasons.ts';
 import { formatRoute } from '../model/routes.ts';
 import { ActionButton } from '../parts/action-button.tsx';
-import { performAction } from '../parts/notices.tsx';
+import { performChange } from '../parts/change.tsx';
 import { DiagnosisText, NextTry, Observations } from '../parts/sentence.tsx';
 import { useResource } from '../parts/use-resource.ts';
 import type { Rollback } from './app-rollback.tsx';
@@ -63,7 +63,13 @@ function Panel({ id, isEditing, rollback, diagnosis }: DiagnosisProps & { diagno
           <ActionButton
             class="button small"
             disabled={diagnosis.nextTrySeconds === 0}
-            onClick={() => performAction(`${id} is tried now`, () => resetLaunchDelay(id))}
+            onClick={() =>
+              performChange(`${id} is tried now`, {
+                question: `Try ${id} now?`,
+                action: 'Try now',
+                send: () => resetLaunchDelay(id),
+              })
+            }
           >
             Try now
           </ActionButton>

@@ -5,14 +5,11 @@ import { selectMainIncident } from '../model/incidents.ts';
 import { toneOf } from '../model/reasons.ts';
 import { IncidentText } from '../parts/incident-text.tsx';
 import { CodeVersion } from './app-code.tsx';
-import { DataLossNote } from './app-data-loss.tsx';
 import { type Rollback, useRollback } from './app-rollback.tsx';
 import './app.css';
-import { appOperations, podOperations, type WorkloadOperations } from '../data/actions.ts';
 import { findDnsName } from '../data/addresses.ts';
 import { createGuardedNavigate } from '../data/router.ts';
-import { diagnoses, loaded, pods, refreshStore, workloads } from '../data/store.ts';
-import { findEarlierInstanceCount } from '../data/versions.ts';
+import { diagnoses, loaded, refreshStore, workloads } from '../data/store.ts';
 import { type AppAction, listActionButtons } from '../model/app-actions.ts';
 import { formatCpus, formatMemory } from '../model/format.ts';
 import { appTabs, formatRoute, type Route } from '../model/routes.ts';
@@ -22,11 +19,16 @@ import { AppLink } from '../parts/app-link.tsx';
 import { Copyable } from '../parts/copyable.tsx';
 import { Dialog } from '../parts/dialog.tsx';
 import { LoadingFromMarathon } from '../parts/loading.tsx';
-import { performAction, performAfterClick } from '../parts/notices.tsx';
 import { DiagnosisText } from '../parts/sentence.tsx';
 import { Tabs } from '../parts/tabs.tsx';
-import { UpgradeRiskNote } from '../parts/upgrade-risk.tsx';
 import { useResource } from '../parts/use-resource.ts';
+import {
+  removeWorkload,
+  restartWorkload,
+  scaleWorkload,
+  startWorkload,
+  stopWorkload,
+} from '../parts/workload-changes.ts';
 import { DefinitionTab } from './app-definition.tsx';
 import { DiagnosisPanel } from './app-diagnosis.tsx';
 import { LocalFacts } from './app-local-facts.tsx';
@@ -62,7 +64,6 @@ export function AppPage({ route }: { route: AppRoute }) {
         isExpanded={isExpanded}
         onToggle={() => setExpanded(!isExpanded)}
       />
-      <UpgradeRiskNote id={id} />
       <LocalFacts key={id} id={id} />
       <Volumes key={`volumes of ${id}`} id={id} />
       <DiagnosisPanel id={id} isEditing={tab === 'definition'} rollback={rollback} />
@@ -180,18 +181,17 @@ function Crumbs({ id }: { id: string }) {
 
 function Actions({ workload, rollback }: { workload: AppSummary; rollback: Rollback }) {
   const { id, instances } = workload;
-  const [openDialog, setOpenDialog] = useState<'scale' | 'remove'>();
-  const close = () => setOpenDialog(undefined);
-  const pod = pods.value.get(id)?.spec;
-  const { scale, restart, remove } = pod ? podOperations(pod) : appOperations(id);
-  const start = async (force: boolean) => scale(await findEarlierInstanceCount(id, pod !== undefined), force);
+  const [isScaling, setScaling] = useState(false);
   const handlers: Record<AppAction, () => unknown> = {
-    start: () => performAfterClick(`Start ${id}`, `${id} is being started`, start),
-    scale: () => setOpenDialog('scale'),
-    restart: () => performAfterClick(`Restart ${id}`, `${id} is being restarted`, restart),
-    stop: () => performAfterClick(`Stop ${id}`, `${id} is being stopped`, (force) => scale(0, force)),
+    start: () => startWorkload(id),
+    scale: () => setScaling(true),
+    restart: () => restartWorkload(id),
+    stop: () => stopWorkload(id),
     rollback: rollback.openDialog,
-    remove: () => setOpenDialog('remove'),
+    async remove() {
+      const navigateIfStillHere = createGuardedNavigate();
+      if (await removeWorkload(id)) navigateIfStillHere({ page: 'apps' });
+    },
   };
   return (
     <div class="line app-actions">
@@ -208,42 +208,19 @@ function Actions({ workload, rollback }: { workload: AppSummary; rollback: Rollb
           </ActionButton>
         ),
       )}
-      {openDialog === 'scale' && <Scale workload={workload} scale={scale} onClose={close} />}
-      {openDialog === 'remove' && (
-        <Dialog
-          title={`Remove ${id}?`}
-          action="Remove"
-          danger
-          onClose={close}
-          onDo={async () => {
-            const navigateIfStillHere = createGuardedNavigate();
-            const done = await performAction(`${id} is being removed`, remove);
-            if (done) navigateIfStillHere({ page: 'apps' });
-            return done;
-          }}
-        >
-          <p>Its instances are ended, and its definition and versions are forgotten.</p>
-          <DataLossNote id={id} />
-        </Dialog>
-      )}
+      {isScaling && <Scale workload={workload} onClose={() => setScaling(false)} />}
     </div>
   );
 }
 
-interface ScaleProps {
-  workload: AppSummary;
-  scale: WorkloadOperations['scale'];
-  onClose(): void;
-}
-
-function Scale({ workload: { id, instances }, scale, onClose }: ScaleProps) {
+function Scale({ workload: { id, instances }, onClose }: { workload: AppSummary; onClose(): void }) {
   const [desired, setDesired] = useState(String(Math.max(1, instances)));
   return (
     <Dialog
       title={`How many instances of ${id}?`}
       action="Scale"
       onClose={onClose}
-      onDo={() => performAction(`${id} is being scaled to ${desired}`, (force) => scale(Number(desired), force))}
+      onDo={() => scaleWorkload(id, Number(desired))}
     >
       <input
         class="field"

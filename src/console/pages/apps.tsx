@@ -1,18 +1,17 @@
 import { computed, signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { isProblem } from '../../features/incidents/state.ts';
-import { appOperations, podOperations } from '../data/actions.ts';
 import { incidents } from '../data/incidents.ts';
 import { selectMainIncident } from '../model/incidents.ts';
 import { type Condition, conditions, parseConditions } from '../model/reasons.ts';
 import { ActionButton } from '../parts/action-button.tsx';
 import { IncidentText } from '../parts/incident-text.tsx';
-import { performAfterClick } from '../parts/notices.tsx';
 import { SearchField } from '../parts/search-field.tsx';
 import { isNarrow } from '../parts/window-width.ts';
+import { restartWorkload } from '../parts/workload-changes.ts';
 import './apps.css';
 import { navigate, query, route, setQuery } from '../data/router.ts';
-import { cluster, diagnoses, isChecking, loaded, pods, workloads } from '../data/store.ts';
+import { cluster, diagnoses, isChecking, loaded, workloads } from '../data/store.ts';
 import {
   type AppFilter,
   type AppListRow,
@@ -295,15 +294,6 @@ function AppRow({ workload, depth }: { workload: AppSummary; depth: number }) {
         </ActionButton>
       </span>
     </div>
-  );
-}
-
-function restartWorkload(id: string): Promise<boolean> {
-  const pod = pods.value.get(id)?.spec;
-  return performAfterClick(
-    `Restart ${id}`,
-    `${id} is being restarted`,
-    (pod ? podOperations(pod) : appOperations(id)).restart,
   );
 }
 

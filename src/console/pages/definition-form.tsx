@@ -1,5 +1,7 @@
+import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import { normalizeId } from '#protocols/marathon/definition/path-id';
+import { normalizeId, parentOf, splitPathId } from '#protocols/marathon/definition/path-id';
+import { suggestRoleEdit } from '#protocols/marathon/definition/role-hint';
 import { findUnknownFields } from '#protocols/marathon/definition/unknown-fields';
 import type { FieldErrors } from '#protocols/marathon/types';
 import { messageOf } from '#support/errors';
@@ -10,11 +12,15 @@ import { RequestError } from '../data/requests.ts';
 import { createGuardedNavigate, route } from '../data/router.ts';
 import { deployments } from '../data/store.ts';
 import { UnknownOutcomeError } from '../data/submit-once.ts';
+import { describeFields } from '../model/definitions.ts';
 import { describeLock } from '../model/deployments.ts';
 import { formatRoute, type Route } from '../model/routes.ts';
+import { toEffect } from '../model/upgrade-risk.ts';
+import { submitChange } from '../parts/change.tsx';
 import { Comparison } from '../parts/comparison.tsx';
 import { showNotice } from '../parts/notices.tsx';
 import { onDemand } from '../parts/on-demand.tsx';
+import { Sentence } from '../parts/sentence.tsx';
 
 const JsonEditor = onDemand('the editor', () =>
   import('../editor/json-editor.tsx').then((module) => module.JsonEditor),
@@ -36,6 +42,13 @@ interface DefinitionFormProps {
   onSave(text: string, force: boolean): Promise<Route>;
 }
 
+/** The objections that the user has overruled. Each has a button of its own, which overrules no other. */
+interface SaveOptions {
+  force?: boolean;
+  ignoring?: boolean;
+  overwriting?: boolean;
+}
+
 interface SaveError {
   message: string;
   hint?: string | undefined;
@@ -46,6 +59,8 @@ interface SaveError {
   locked?: boolean;
   /** The app that already has the id. */
   existing?: string;
+  /** The id that the definition of an existing app has got instead of its own. */
+  newId?: string;
   /** What somebody else has saved meanwhile. */
   theirs?: string;
 }
@@ -58,6 +73,7 @@ export function DefinitionForm({ name, text, kind, action, proposed, fetchLatest
   const [baseText, setBaseText] = useState(drafts.get(name)?.base ?? text);
   const [draftText, setDraftText] = useState(drafts.get(name)?.written ?? text);
   const [saveError, setSaveError] = useState<SaveError>();
+  const [overruled, setOverruled] = useState<SaveOptions>({});
   const [busy, setBusy] = useState(false);
   /** Counts the resets of the editor. */
   const [resetCount, setResetCount] = useState(0);
@@ -74,26 +90,26 @@ export function DefinitionForm({ name, text, kind, action, proposed, fetchLatest
     if (next === baseText) drafts.delete(name);
     else drafts.set(name, { base: baseText, written: next });
   };
-  const save = async ({ force = false, ignoring = false } = {}) => {
-    // Marathon would take the last of two members with one name.
-    const fault = findJsonSyntaxError(draftText);
-    if (fault) return setSaveError({ message: `The definition is not JSON: ${fault.what}`, fields: noErrors });
-    const ignored = force || ignoring ? [] : ignoredFields(draftText);
-    if (ignored.length > 0)
-      return setSaveError({ message: 'Marathon would ignore a part of this', fields: ignored, ignored: true });
+  const save = async (options: SaveOptions = {}) => {
+    setOverruled(options);
+    const draftError = findDraftError(draftText, proposed ? undefined : name, options);
+    if (draftError) return setSaveError(draftError);
     const navigateIfStillHere = createGuardedNavigate();
     const startRoute = route.peek();
     setBusy(true);
     setSaveError(undefined);
+    const send = async (force: boolean) => {
+      const theirs = options.overwriting ? undefined : await fetchLatest?.();
+      if (theirs !== undefined && theirs !== baseText)
+        return setSaveError({ message: 'It has been changed since you began', fields: noErrors, theirs });
+      const next = await onSave(draftText, force);
+      if (drafts.get(name)?.written === draftText) drafts.delete(name);
+      navigateIfStillHere(next);
+    };
     try {
-      const theirs = force ? undefined : await fetchLatest?.();
-      if (theirs !== undefined && theirs !== baseText) {
-        setSaveError({ message: 'It has been changed since you began', fields: noErrors, theirs });
-      } else {
-        const next = await onSave(draftText, force);
-        if (drafts.get(name)?.written === draftText) drafts.delete(name);
-        navigateIfStillHere(next);
-      }
+      const question = proposed ? `Create ${readId(draftText) ?? `this ${kind}`}?` : `Change ${name}?`;
+      const effects = proposed ? [] : [toEffect(JSON.parse(text), JSON.parse(draftText))];
+      await submitChange({ question, action, effects, send }, options.force === true);
     } catch (error) {
       setSaveError(toSaveError(error, draftText));
       // The user has left the form and can't see its error, so show a notice.
@@ -107,6 +123,10 @@ export function DefinitionForm({ name, text, kind, action, proposed, fetchLatest
     setDraftText(to);
     drafts.delete(name);
     setResetCount(resetCount + 1);
+  };
+  const moveToNew = () => {
+    drafts.set(`new ${kind}`, { base: '', written: draftText });
+    reset(text);
   };
   return (
     <section class="panel editor-panel" aria-label="Definition">
@@ -127,13 +147,25 @@ export function DefinitionForm({ name, text, kind, action, proposed, fetchLatest
         )}
         {isEdited && (
           <strong class="small">
-            Draft, not saved{baseText !== text && '; the definition has been changed elsewhere since'}
+            Draft, not saved{!proposed && baseText !== text && '; the definition has been changed elsewhere since'}
           </strong>
         )}
         <span class="soft small">Ctrl+Space suggests fields and values, Ctrl+S saves</span>
       </header>
       {saveError && (
-        <SaveErrorPanel saveError={saveError} action={action} draftText={draftText} onSave={save} onReset={reset} />
+        <SaveErrorPanel
+          saveError={saveError}
+          action={action}
+          draftText={draftText}
+          onSave={(options) => save({ ...overruled, ...options })}
+          onReset={reset}
+        >
+          {saveError.newId !== undefined && (
+            <a href={`#/new?kind=${kind}`} onClick={moveToNew}>
+              Create {saveError.newId} as a new {kind}
+            </a>
+          )}
+        </SaveErrorPanel>
       )}
       <JsonEditor
         key={resetCount}
@@ -155,17 +187,22 @@ interface SaveErrorPanelProps {
   action: string;
   /** The text in the editor. */
   draftText: string;
-  onSave(options: { force?: boolean; ignoring?: boolean }): void;
+  children: ComponentChildren;
+  onSave(options: SaveOptions): void;
   onReset(text: string): void;
 }
 
 /** Explains why the definition wasn't saved, and offers the ways to go on. */
-function SaveErrorPanel({ saveError, action, draftText, onSave, onReset }: SaveErrorPanelProps) {
+function SaveErrorPanel({ saveError, action, draftText, children, onSave, onReset }: SaveErrorPanelProps) {
   const { theirs } = saveError;
   return (
     <div class="refusal" role="alert">
       <strong>{saveError.message}</strong>
-      {saveError.hint && <p>{saveError.hint}</p>}
+      {saveError.hint && (
+        <p>
+          <Sentence text={saveError.hint} />
+        </p>
+      )}
       <ul>
         {(saveError.existing === undefined ? saveError.fields : []).map(({ path, errors }) => (
           <li key={path}>
@@ -178,6 +215,7 @@ function SaveErrorPanel({ saveError, action, draftText, onSave, onReset }: SaveE
           Change {saveError.existing} instead
         </a>
       )}
+      {children}
       {theirs !== undefined && <Conflict theirs={theirs} mine={draftText} />}
       <div class="line">
         {saveError.ignored && (
@@ -186,7 +224,11 @@ function SaveErrorPanel({ saveError, action, draftText, onSave, onReset }: SaveE
           </button>
         )}
         {(saveError.locked || theirs !== undefined) && (
-          <button type="button" class="button small" onClick={() => onSave({ force: true })}>
+          <button
+            type="button"
+            class="button small"
+            onClick={() => onSave(saveError.locked ? { force: true } : { overwriting: true })}
+          >
             {saveError.locked ? 'Stop that deployment and save' : 'Save mine all the same'}
           </button>
         )}
@@ -217,11 +259,29 @@ function describeFailedSave(name: string, error: unknown): string {
     : `Your draft of ${name} isn’t saved: ${messageOf(error)}`;
 }
 
-function ignoredFields(text: string): FieldErrors[] {
+/** Finds what Marathon would accept, but understand otherwise. @param id that of the existing app or pod */
+function findDraftError(text: string, id: string | undefined, { ignoring }: SaveOptions): SaveError | undefined {
+  // Marathon would take the last of two members with one name.
+  const fault = findJsonSyntaxError(text);
+  if (fault) return { message: `The definition is not JSON: ${fault.what}`, fields: noErrors };
   const definition: unknown = JSON.parse(text);
-  return isObject(definition)
-    ? findUnknownFields(definition).map(({ path, warning }) => ({ path, errors: [warning] }))
-    : [];
+  if (!isObject(definition)) return { message: 'The definition is not an object', fields: noErrors };
+  // Marathon would apply the definition to the id in the request's path.
+  const newId = readId(text);
+  if (id !== undefined && newId !== undefined && newId !== id)
+    return {
+      message: `The id of ${id} can’t be changed`,
+      fields: [{ path: '/id', errors: [`has to stay ${id}`] }],
+      newId,
+    };
+  const fields = findUnknownFields(definition).map(({ path, warning }) => ({ path, errors: [warning] }));
+  if (ignoring || fields.length === 0) return undefined;
+  return { message: 'Marathon would ignore a part of this', fields, ignored: true };
+}
+
+function readId(text: string): string | undefined {
+  const { id } = JSON.parse(text) as { id?: unknown };
+  return id === undefined ? undefined : normalizeId(String(id));
 }
 
 /** @param text the rejected definition, which is valid JSON */
@@ -229,8 +289,14 @@ function toSaveError(error: unknown, text: string): SaveError {
   if (!(error instanceof RequestError)) return { message: messageOf(error), fields: noErrors };
   const { message, hint, fields, lockedBy, status } = error;
   if (lockedBy.length > 0) return { message: describeLock(lockedBy, deployments.peek()), fields, locked: true };
+  const id = readId(text) ?? '';
+  if (status === 409)
+    return { message, fields: [{ path: '/id', errors: ['is taken: choose another one'] }], existing: id };
+  if (fields.length === 0) return { message, hint, fields };
   // Marathon also says “Invalid JSON” about valid JSON with wrong types.
-  if (status !== 409) return { message: fields.length > 0 ? 'The definition isn’t valid' : message, hint, fields };
-  const { id } = JSON.parse(text) as { id: string };
-  return { message, fields: [{ path: '/id', errors: ['is taken: choose another one'] }], existing: normalizeId(id) };
+  return {
+    message: 'The definition isn’t valid',
+    hint: suggestRoleEdit(describeFields(fields), splitPathId(parentOf(id))[0]) ?? hint,
+    fields,
+  };
 }

@@ -19,13 +19,12 @@ import {
 import { formatTime, plural } from '../model/format.ts';
 import { formatRoute } from '../model/routes.ts';
 import { ActionButton } from '../parts/action-button.tsx';
+import { performChange } from '../parts/change.tsx';
 import { Loading, LoadingFromMarathon } from '../parts/loading.tsx';
 import { Meter } from '../parts/meter.tsx';
-import { performAfterClick } from '../parts/notices.tsx';
-import { undo } from '../parts/restore.ts';
 import { DiagnosisText, Observations } from '../parts/sentence.tsx';
 import { Ago } from '../parts/time.tsx';
-import { UpgradeRiskNote } from '../parts/upgrade-risk.tsx';
+import { undo } from '../parts/undo.tsx';
 
 export function DeploymentsPage() {
   if (!loaded.value) return <LoadingFromMarathon what="the deployments" />;
@@ -59,24 +58,26 @@ function Deployment({ deployment }: { deployment: DeploymentInfo }) {
         <span class="grow" />
         <ActionButton
           class="button small"
-          title="Restores the previous state by another deployment"
-          onClick={() => undo(id, affected, title)}
+          title="Restores what this deployment has changed, and removes what it has created"
+          onClick={() => undo(deployment, title)}
         >
           Undo
         </ActionButton>
         <ActionButton
           class="button small"
-          title="Undoes nothing, and only removes an upgrade’s failed tasks"
+          title="Cancels the deployment, and keeps the new definitions"
           onClick={() =>
-            performAfterClick('Stop this deployment', `${title}: the deployment was stopped`, () => stopDeployment(id))
+            performChange(`${title}: the deployment was stopped`, {
+              question: `Stop the deployment of ${title}?`,
+              action: 'Stop',
+              effects: affected.map((each) => ({ kind: 'cancel', id: each })),
+              send: () => stopDeployment(id),
+            })
           }
         >
           Stop
         </ActionButton>
       </header>
-      {affected.map((each) => (
-        <UpgradeRiskNote key={each} id={each} />
-      ))}
       <ol>
         {stepsOf(deployment).map((step, i) => (
           <StepItem key={i} step={step} />

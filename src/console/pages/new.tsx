@@ -3,6 +3,7 @@ import './app.css';
 import { normalizeId } from '#protocols/marathon/definition/path-id';
 import { createApp, createPod } from '../data/actions.ts';
 import { drafts } from '../data/drafts.ts';
+import { query } from '../data/router.ts';
 import { apps, loaded, pods } from '../data/store.ts';
 import type { Route } from '../model/routes.ts';
 import { Choices } from '../parts/choices.tsx';
@@ -61,7 +62,7 @@ export function OrphanedDraft({ id }: { id: string }) {
 }
 
 export function NewPage() {
-  const [kind, setKind] = useState<'app' | 'pod'>('app');
+  const [kind, setKind] = useState<'app' | 'pod'>(query.peek().kind === 'pod' ? 'pod' : 'app');
   if (!loaded.value) return <LoadingFromMarathon what="this form" />;
   return (
     <div class="page">

@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
+import { cluster } from '../data/store.ts';
 import { Breakable } from './breakable.tsx';
 
 interface DialogProps {
@@ -10,8 +11,8 @@ interface DialogProps {
   /** Whether there is nothing to confirm yet. */
   isDisabled?: boolean;
   children: ComponentChildren;
-  /** The dialog closes when it returns true. */
-  onDo(): Promise<boolean>;
+  /** The dialog closes when this has ended, even after a failure, since it would cover the notice. */
+  onDo(): Promise<unknown>;
   onClose(): void;
 }
 
@@ -20,6 +21,7 @@ export function Dialog({ title, action, danger, isDisabled = false, children, on
   const dialog = useRef<HTMLDialogElement>(null);
   const [busy, setBusy] = useState(false);
   const heading = useId();
+  const target = cluster.value?.target;
   useEffect(() => dialog.current?.showModal(), []);
   return (
     <dialog ref={dialog} aria-labelledby={heading} onClose={onClose}>
@@ -28,14 +30,18 @@ export function Dialog({ title, action, danger, isDisabled = false, children, on
         onSubmit={async (event) => {
           event.preventDefault();
           setBusy(true);
-          const done = await onDo();
-          setBusy(false);
-          if (done) dialog.current?.close();
+          await onDo();
+          dialog.current?.close();
         }}
       >
         <h2 id={heading}>
           <Breakable>{title}</Breakable>
         </h2>
+        {target !== undefined && (
+          <p>
+            <Breakable>This changes the target {target}, which other people may use.</Breakable>
+          </p>
+        )}
         {children}
         <footer>
           <button type="button" class="button" onClick={() => dialog.current?.close()}>

@@ -2,6 +2,7 @@ import { signal } from '@preact/signals';
 import { messageOf } from '#support/errors';
 import { changeWarnings, RequestError } from '../data/requests.ts';
 import { cluster, deployments } from '../data/store.ts';
+import { describeFields } from '../model/definitions.ts';
 import { describeLock } from '../model/deployments.ts';
 import { ActionButton } from './action-button.tsx';
 
@@ -40,6 +41,7 @@ function dismiss(id: number): void {
 /**
  * Does what the user requested, and reports the result. If a deployment locks the app, it offers to force the change.
  * @param successText the message on success, in the past tense
+ * @param action resolves to false if the user has changed their mind
  * @returns whether it succeeded
  */
 export async function performAction(
@@ -48,14 +50,14 @@ export async function performAction(
   force = false,
 ): Promise<boolean> {
   try {
-    await action(force);
+    if ((await action(force)) === false) return false;
     showNotice({ tone: 'good', text: successText });
     return true;
   } catch (error) {
     const canForce = error instanceof RequestError && error.lockedBy.length > 0 && !force;
     showNotice({
       tone: 'bad',
-      text: canForce ? describeLock(error.lockedBy, deployments.peek()) : messageOf(error),
+      text: canForce ? describeLock(error.lockedBy, deployments.peek()) : describeFailure(error),
       hint: error instanceof RequestError ? error.hint : undefined,
       action: canForce
         ? { title: 'Stop it and do this', run: () => performAction(successText, action, true) }
@@ -63,6 +65,10 @@ export async function performAction(
     });
     return false;
   }
+}
+
+function describeFailure(error: unknown): string {
+  return (error instanceof RequestError && describeFields(error.fields)) || messageOf(error);
 }
 
 /** Like `performAction`, for a button without a dialog. Other people use a target, so its change is confirmed first. */

@@ -8,7 +8,6 @@ import { previewRestore } from '../model/restore-preview.ts';
 import { Dialog } from './dialog.tsx';
 import { restore } from './restore.ts';
 import { RestoreChanges } from './restore-changes.tsx';
-import { UpgradeRiskNote } from './upgrade-risk.tsx';
 import { useResource } from './use-resource.ts';
 
 interface RestoreDialogProps {
@@ -31,10 +30,7 @@ export function RestoreDialog({ title, action, current, version, children, onClo
   const target = loaded?.version === version ? loaded : undefined;
   const preview = target && previewRestore(current, target);
   const code = target ? describeCode(target) : [];
-  const confirm = async () => {
-    if (target) await restore(current, target);
-    return true;
-  };
+  const confirm = async () => target && restore(current, target);
   return (
     <Dialog title={title} action={action} isDisabled={!preview?.isPossible} onClose={onClose} onDo={confirm}>
       {version !== undefined && (
@@ -45,7 +41,6 @@ export function RestoreDialog({ title, action, current, version, children, onClo
       )}
       {version !== undefined && !preview && <p>{error ?? 'Comparing it with the current version…'}</p>}
       {preview && <RestoreChanges preview={preview} />}
-      <UpgradeRiskNote id={current.id} />
       {children}
     </Dialog>
   );

@@ -1,18 +1,12 @@
 import { definitionRollbackParameter } from '#protocols/marathon/activity';
-import { commitOf } from '../../features/builds/code-version.ts';
-import {
-  labelledFolder,
-  planRestore,
-  type SourceMismatch,
-  type StoredVersion,
-} from '../../features/versions/restore-plan.ts';
-import { replaceApp, replacePod, restoreVersion, undoDeployment } from '../data/actions.ts';
+import { labelledFolder, planRestore, type StoredVersion } from '../../features/versions/restore-plan.ts';
+import { replaceApp, replacePod, restoreVersion } from '../data/actions.ts';
 import { readPods, readSomeApps } from '../data/marathon.ts';
 import { RequestError } from '../data/requests.ts';
-import { apps, pods } from '../data/store.ts';
-import { readVersion } from '../data/versions.ts';
 import { formatDate } from '../model/format.ts';
-import { performAction, performAfterClick, showNotice } from './notices.tsx';
+import { toEffect } from '../model/upgrade-risk.ts';
+import { performChange } from './change.tsx';
+import { showNotice } from './notices.tsx';
 
 const definitionRollbackQuery = `&${definitionRollbackParameter}=true`;
 
@@ -26,7 +20,7 @@ export async function restore(current: StoredVersion, target: StoredVersion): Pr
   const isPod = 'containers' in current;
   const path = labelledFolder(target, current);
   const plan = planRestore(current, target, path === undefined ? undefined : { path }, new Date());
-  const isDone = await performAction(`Rolled back ${id} to the version of ${formatDate(version)}`, async (force) => {
+  const send = async (force: boolean) => {
     await assertStillCurrent(current);
     if (plan.kind === 'stored' && !isPod) return restoreVersion(id, version, force);
     const text = JSON.stringify(plan.kind === 'stored' ? target : plan.definition);
@@ -36,8 +30,15 @@ export async function restore(current: StoredVersion, target: StoredVersion): Pr
       force,
       plan.kind === 'relabelled' ? definitionRollbackQuery : '',
     );
+  };
+  const isDone = await performChange(`Rolled back ${id} to the version of ${formatDate(version)}`, {
+    question: `Roll ${id} back?`,
+    action: 'Roll back',
+    effects: [toEffect(current, target)],
+    isConfirmed: true,
+    send,
   });
-  if (isDone && plan.kind === 'relabelled' && plan.mismatch) warn(plan.mismatch);
+  if (isDone) warnOfSource(plan);
 }
 
 /** The dialog has listed the changes against the page's copy of the definition, which may be behind. */
@@ -50,23 +51,9 @@ async function assertStillCurrent(shown: StoredVersion): Promise<void> {
   });
 }
 
-/** Reverts a deployment, and warns of apps whose folder may have other files than their restored version. */
-export async function undo(deployment: string, ids: readonly string[], title: string): Promise<void> {
-  const before = ids.flatMap((id) => apps.peek().get(id) ?? pods.peek().get(id)?.spec ?? []);
-  await performAfterClick('Undo this deployment', `${title}: the previous state is being restored`, async () => {
-    const { version } = await undoDeployment(deployment, ids);
-    for (const current of before.filter((each) => labelledFolder(each) !== undefined)) {
-      const isPod = 'containers' in current;
-      // An app that the deployment had created has no such version.
-      const restored = await readVersion(current.id, isPod, version).catch(() => undefined);
-      const path = restored && labelledFolder(restored, current);
-      if (!restored || path === undefined || commitOf(restored) === commitOf(current)) continue;
-      const plan = planRestore(current, restored, { path }, new Date());
-      if (plan.kind === 'relabelled' && plan.mismatch) warn(plan.mismatch);
-    }
-  });
-}
-
-function warn({ message, hint }: SourceMismatch): void {
+/** Warns if an app's folder may have other files than its restored version. */
+export function warnOfSource(plan: ReturnType<typeof planRestore>): void {
+  if (plan.kind !== 'relabelled' || !plan.mismatch) return;
+  const { message, hint } = plan.mismatch;
   showNotice({ tone: 'bad', text: `Only the definition is restored: ${message}`, hint });
 }

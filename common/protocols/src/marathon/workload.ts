@@ -130,3 +130,11 @@ export function shortId(id: string): string {
 export function listAffectedIds({ affectedApps, affectedPods = [] }: DeploymentInfo): string[] {
   return [...affectedApps, ...affectedPods];
 }
+
+/** Lists the apps and pods that a deployment creates, and that undoing it removes. */
+export function listAddedIds({ steps }: DeploymentInfo): string[] {
+  return steps
+    .flatMap(({ actions }) => actions)
+    .filter(({ action }) => action === 'StartApplication' || action === 'StartPod')
+    .flatMap(({ app, pod }) => app ?? pod ?? []);
+}

@@ -4,12 +4,19 @@ import { isIdInGroup, toAbsoluteId } from '#protocols/marathon/definition/path-i
 import { listGroups } from '#protocols/marathon/group-restore';
 import { sourceLabels } from '#protocols/marathon/source-labels';
 import type { DeploymentInfo, GroupInfo } from '#protocols/marathon/types';
-import { definitionOf, isPodStatus, listAffectedIds, listTasks, type Workload } from '#protocols/marathon/workload';
+import {
+  definitionOf,
+  isPodStatus,
+  listAddedIds,
+  listAffectedIds,
+  listTasks,
+  type Workload,
+} from '#protocols/marathon/workload';
 import type { RestoredVersion } from '#protocols/operations/image-tags';
 import { fallBackTo } from '#support/ignored-errors';
 import { isObject } from '#support/values/is-object';
 import { fetchJson, fetchWorkloads, type MarathonRelay } from './marathon-relay.ts';
-import { fetchEarlierGroups, listAddedIds, listMembers } from './undo-deployment.ts';
+import { fetchEarlierGroups, listMembers } from './undo-deployment.ts';
 
 export interface PageChange {
   method: string;

@@ -4,7 +4,7 @@ import { omitResponseFields } from '#protocols/marathon/app-fields';
 import { rootPath } from '#protocols/marathon/definition/path-id';
 import { includesGroup, listAddedEmptyGroups, listGroups, planGroupUpdates } from '#protocols/marathon/group-restore';
 import type { DeploymentInfo, GroupInfo } from '#protocols/marathon/types';
-import { isPodStatus, listAffectedIds, type Workload } from '#protocols/marathon/workload';
+import { isPodStatus, listAddedIds, listAffectedIds, type Workload } from '#protocols/marathon/workload';
 import { buildWorkloadPath, fetchJson, type MarathonRelay, sendChange } from './marathon-relay.ts';
 
 interface UndoPlan {
@@ -14,14 +14,6 @@ interface UndoPlan {
   /** The groups that the deployment has changed or removed, as they were before. */
   earlierGroups: GroupInfo[];
   addedGroupIds: string[];
-}
-
-/** Lists the apps and pods that a deployment creates, and that undoing it removes. */
-export function listAddedIds({ steps }: DeploymentInfo): string[] {
-  return steps
-    .flatMap(({ actions }) => actions)
-    .filter(({ action }) => action === 'StartApplication' || action === 'StartPod')
-    .flatMap(({ app, pod }) => app ?? pod ?? []);
 }
 
 /** Fetches all groups as they were before a deployment. */

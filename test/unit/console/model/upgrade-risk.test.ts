@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import type { ConsoleCluster } from '#protocols/devcluster/console';
-import { mayStopHealthyTasks } from '../../../../src/console/model/upgrade-risk.ts';
+import type { AppInfo } from '#protocols/marathon/types';
+import { describeTaskRisk, mayStopHealthyTasks, toEffect } from '../../../../src/console/model/upgrade-risk.ts';
 
 const running = (engine: string) => ({ nodes: [{ services: [{ component: 'marathon', engine }] }] });
 
@@ -11,4 +12,31 @@ it.each([
   ['an ordinary cluster', running('embedded'), false],
 ])('knows whether %s may stop healthy tasks', (_, cluster, expected) => {
   expect(mayStopHealthyTasks(cluster as ConsoleCluster)).toBe(expected);
+});
+
+const checked = { healthChecks: [{ protocol: 'MESOS_HTTP' }] } as AppInfo;
+const app = { ...checked, id: '/web', instances: 3, tasks: [{ id: 'old', state: 'TASK_RUNNING' }] } as AppInfo;
+const upgrades = {
+  finished: { oldVersions: [], newVersion: checked },
+  crashing: { oldVersions: [checked], newVersion: checked },
+  waiting: { oldVersions: [checked], newVersion: checked, hasUnknownInstances: true },
+  unchecked: { oldVersions: [checked], newVersion: {} },
+};
+
+it.each([
+  [{ kind: 'cancel' }, 'waiting', true],
+  [{ kind: 'cancel' }, 'crashing', false],
+  [{ kind: 'replace' }, 'waiting', false],
+  [{ kind: 'replace' }, 'unchecked', true],
+  [{ kind: 'scale', instances: 4 }, 'crashing', true],
+  [{ kind: 'scale', instances: 4 }, 'finished', false],
+  [{ kind: 'scale', instances: 2 }, 'finished', true],
+  [{ kind: 'scale', instances: 0 }, 'unchecked', false],
+] as const)('knows whether %j needs a warning if the upgrade is %s', (effect, upgrade, expected) => {
+  expect(describeTaskRisk({ id: '/web', ...effect }, app, upgrades[upgrade]) !== undefined).toBe(expected);
+});
+
+it('takes a definition that only differs in its instances for a scaling', () => {
+  expect(toEffect(app, { ...app, instances: 2 })).toEqual({ kind: 'scale', id: '/web', instances: 2 });
+  expect(toEffect(app, { ...app, instances: 2, mem: 64 })).toEqual({ kind: 'replace', id: '/web', instances: 2 });
 });

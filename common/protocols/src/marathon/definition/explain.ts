@@ -142,7 +142,10 @@ function explainErrorCode(
       return `a number is expected, not ${valueText}${suggestNumber(name, value)}`;
     case 'error.expected.int':
     case 'error.expected.long':
-      return `a whole number is expected, not ${valueText}`;
+      // A whole number only gets these codes if it is out of range.
+      return Number.isInteger(value)
+        ? `${valueText} is too ${Number(value) < 0 ? 'small' : 'large'}`
+        : `a whole number is expected, not ${valueText}`;
     case 'error.expected.jsboolean':
       return `true or false is expected, not ${valueText}${/^(true|false)$/i.test(String(value)) ? `: write ${String(value).toLowerCase()} without quotes` : ''}`;
     case 'error.expected.jsarray':

@@ -4,6 +4,7 @@ import { declaredVolumes } from '../../features/definitions/volumes.ts';
 import { type DataLoss, describeLoss } from '../../features/trash/loss.ts';
 import { getJson } from '../data/requests.ts';
 import { apps, cluster, pods } from '../data/store.ts';
+import { Sentence } from './sentence.tsx';
 
 /** What removing an app or a pod does to its data; nothing if it has no persistent volumes. */
 export function DataLossNote({ id }: { id: string }) {
@@ -26,8 +27,11 @@ export function DataLossNote({ id }: { id: string }) {
     knownOutcome === 'upstream'
       ? `${describeLoss({ app: id, outcome: 'trash' })} But the data is deleted if its node is unreachable, or if its upstream agent requires credentials.`
       : describeLoss({ app: id, outcome: knownOutcome ?? probedOutcome });
-  const parts = text.split('`');
-  return <p>{parts.map((part, i) => (i % 2 === 1 ? <code key={part}>{part}</code> : part))}</p>;
+  return (
+    <p>
+      <Sentence text={text} />
+    </p>
+  );
 }
 
 /** What happens to the data, if that is known without querying the agents. */
