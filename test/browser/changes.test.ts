@@ -4,6 +4,7 @@ import type { Browser, BrowserContext, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { omitResponseFields } from '#protocols/marathon/app-fields';
 import type { AppInfo, DeploymentInfo } from '#protocols/marathon/types';
+import { removeAfterTest } from '../docker/cleanup.ts';
 import { createHealthChecks } from '../integration/health-checks.ts';
 import { createWorkspace, type Workspace } from '../integration/workspace.ts';
 import { barriers, expectTextToAppear, newContext, noBrowser, startBrowser, writeDefinition } from './browser.ts';
@@ -60,7 +61,7 @@ describe.skipIf(noBrowser)('changes in the console', () => {
   /** Creates an app that is removed after the test, and waits until it runs. */
   async function deploy(name: string, definition: object): Promise<void> {
     await put(`apps/${name}`, definition);
-    onTestFinished(async () => void (await fetch(`${marathon}/v2/apps/${name}?force=true`, { method: 'DELETE' })));
+    removeAfterTest(workspace, `/${name}`);
     await expect.poll(() => isDeploying(name)).toBe(false);
   }
 
@@ -186,16 +187,16 @@ describe.skipIf(noBrowser)('changes in the console', () => {
     expect(await readApp('risky')).toMatchObject({ version });
   });
 
-  it('keeps the healthy task without a question when a crashing upgrade with checks is restarted or stopped', async () => {
+  it.for([
+    { route: 'apps', button: 'Restart /safe', notice: '/safe is being restarted' },
+    { route: 'deployments', button: 'Stop', notice: '/safe: the deployment was stopped' },
+  ])('asks nothing before $button in a crashing upgrade with checks, and keeps the healthy task', async (each) => {
     await deploy('safe', checked);
     const [healthy] = (await readApp('safe'))!.tasks!;
-    await put('apps/safe', { cmd: 'exit 3' });
-    const page = await visit('apps');
+    await put('apps/safe', { cmd: 'exit 3', backoffSeconds: 300 });
+    const page = await visit(each.route);
     await page.getByText('exited with 3').first().waitFor();
-    await expectTextToAppear(page, '/safe is being restarted', () => click(page, 'Restart /safe'));
-    await page.getByRole('link', { name: 'Deployments' }).click();
-    await clickInDeployment(page, '/safe', 'Stop');
-    await expect.poll(() => isDeploying('safe')).toBe(false);
+    await expectTextToAppear(page, each.notice, () => click(page, each.button));
     expect((await readApp('safe'))!.tasks).toContainEqual(
       expect.objectContaining({ id: healthy!.id, state: 'TASK_RUNNING' }),
     );
@@ -213,7 +214,7 @@ describe.skipIf(noBrowser)('changes in the console', () => {
 
   it('names the apps that depend on a removed one', async () => {
     await deploy('shop/queue', { ...sleeper, instances: 0 });
-    await deploy('shop/api', { ...sleeper, instances: 0, dependencies: ['queue'] });
+    await deploy('shop/api', { ...sleeper, instances: 0, dependencies: ['/shop/queue'] });
     const page = await visit('apps/%2Fshop%2Fqueue');
     await click(page, 'Remove');
     await page.getByRole('dialog').getByText('/shop/api depends on /shop/queue.').waitFor();

@@ -6,7 +6,7 @@ import type { ComponentChildren } from 'preact';
 import type { GroupInfo } from '#protocols/marathon/types';
 import { listAffectedIds } from '#protocols/marathon/workload';
 import { readUpgrade } from '../../features/rollout/read-upgrade.ts';
-import { readPodVersion, readQueue, readVersion } from '../data/marathon.ts';
+import { readPodVersion, readQueue, readSomeApps, readVersion } from '../data/marathon.ts';
 import { getJson } from '../data/requests.ts';
 import { apps, cluster, deployments, pods, queue } from '../data/store.ts';
 import { describeDependents } from '../model/dependents.ts';
@@ -95,14 +95,21 @@ async function findWarning(effect: Effect): Promise<string | undefined> {
     const root = await getJson<GroupInfo>('marathon/v2/groups').catch(() => undefined);
     return root && describeDependents(root, effect.id);
   }
-  const workload = apps.peek().get(effect.id) ?? pods.peek().get(effect.id);
-  if (!workload || !mayStopHealthyTasks(cluster.peek())) return undefined;
-  const reader = {
-    version: readVersion,
-    podVersion: readPodVersion,
-    queue: () => readQueue().catch(() => queue.peek()),
-  };
-  return describeTaskRisk(effect, workload, await readUpgrade(reader, workload));
+  if (!mayStopHealthyTasks(cluster.peek())) return undefined;
+  const state = await readState(effect.id);
+  if (!state.workload) return undefined;
+  const reader = { version: readVersion, podVersion: readPodVersion, queue: async () => state.queue };
+  return describeTaskRisk(effect, state.workload, await readUpgrade(reader, state.workload));
+}
+
+/** During a deployment, tasks change faster than the page's copy, and have to match the launch queue. */
+async function readState(id: string) {
+  const known = { queue: queue.peek(), workload: apps.peek().get(id) ?? pods.peek().get(id) };
+  if (!deployments.peek().some(({ affectedApps }) => affectedApps.includes(id))) return known;
+  return Promise.all([readQueue(), readSomeApps([id])]).then(
+    ([items, found]) => ({ queue: items, workload: found.get(id) }),
+    () => known,
+  );
 }
 
 /** The dialog of `submitChange`. It belongs to the frame, since a row or a deployment may vanish while it is open. */
