@@ -49,6 +49,7 @@ class Shuffled extends BaseSequencer {
   }
 }
 
+const browserWithDocker = 'test/browser/docker-and-target.test.ts';
 const clusterTests = { globalSetup: ['test/support/stale-build.ts'] };
 
 /** `npm test` runs the project `main`, without the tests that have a tag; see test/support/test-selections.mjs. */
@@ -90,7 +91,15 @@ export default defineConfig({
           setupFiles: ['test/support/seed.ts', 'test/support/load-steps.ts'],
         },
       },
-      { extends: true, test: { ...clusterTests, name: 'browser', include: ['test/browser/**/*.test.ts'] } },
+      {
+        extends: true,
+        test: {
+          ...clusterTests,
+          name: 'browser',
+          include: ['test/browser/**/*.test.ts'],
+          exclude: [browserWithDocker],
+        },
+      },
       {
         extends: true,
         test: {
@@ -105,6 +114,11 @@ export default defineConfig({
           // ERR_NETWORK_CHANGED. So this project starts when the browser's tests have ended.
           sequence: { groupOrder: 1 },
         },
+      },
+      // This file has both a browser and a Docker network, so it runs alone.
+      {
+        extends: true,
+        test: { ...clusterTests, name: 'browser-docker', include: [browserWithDocker], sequence: { groupOrder: 2 } },
       },
     ],
   },

@@ -29,7 +29,7 @@ export interface SourceFolder {
 }
 
 /** Says that a folder's files aren't those of a version, and how to get them. */
-export interface SourceMismatch {
+interface SourceMismatch {
   message: string;
   hint: string;
 }
