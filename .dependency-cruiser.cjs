@@ -175,7 +175,7 @@ module.exports = {
       name: 'fronts-do-not-judge-apps',
       severity: 'error',
       from: {
-        path: '^src/(cli/|console/|fixture/|features/watch/(describe-app|internal/(observe-apps|[a-z]+-status)))',
+        path: '^src/(cli/|console/|fixture/|features/watch/internal/(observe-apps|[a-z]+-status))',
       },
       to: { path: '^src/features/(diagnosis/(cause|expected|fetch|inspect)|app-state/counts)\\.ts$' },
     },

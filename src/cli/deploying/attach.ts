@@ -5,12 +5,12 @@ import { DevclusterError } from '#support/errors';
 import { buildAttachedEnvironment } from '../../cluster/access/environment.ts';
 import { inspectCluster } from '../../cluster/status.ts';
 import { settingRows } from '../../config/settings.ts';
+import { resolveScope } from '../cluster/configuration.ts';
+import { type CliCluster, openCluster } from '../cluster/open-cluster.ts';
+import { warnOfOtherProject } from '../cluster/wrong-cluster.ts';
 import type { Context } from '../commands.ts';
-import { deployEdits } from '../deploying/deploy-edits.ts';
 import { settingValues } from '../table/setting-options.ts';
-import { resolveScope } from './configuration.ts';
-import { type CliCluster, openCluster } from './open-cluster.ts';
-import { warnOfOtherProject } from './wrong-cluster.ts';
+import { deployEdits } from './deploy-edits.ts';
 
 /** @throws DevclusterError usage for an option that describes a new cluster; notFound or missing if none is running */
 export async function attachToCluster(
