@@ -8,7 +8,11 @@ export const noGit = skippedWithout('git', 'clusters of git worktrees');
 export function runGit(cwd: string, ...args: string[]): string {
   const settings = ['user.name=test', 'user.email=test@example.com', 'protocol.file.allow=always'];
   const env = { PATH: process.env.PATH, GIT_CONFIG_GLOBAL: '/dev/null', GIT_CONFIG_NOSYSTEM: '1' };
-  return execFileSync('git', [...settings.flatMap((each) => ['-c', each]), ...args], { cwd, env, stdio: 'pipe' }).toString();
+  return execFileSync('git', [...settings.flatMap((each) => ['-c', each]), ...args], {
+    cwd,
+    env,
+    stdio: 'pipe',
+  }).toString();
 }
 
 /** Makes a folder a repository, commits its files, and adds worktrees at paths that are relative to it. */

@@ -2,13 +2,13 @@
 
 import { readdirSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import { normalizeId } from '#protocols/marathon/definition/path-id';
 import { sourceLabels } from '#protocols/marathon/source-labels';
 import { valueOr } from '#support/errors';
 import type { FileWatch } from '#support/files/file-watch';
 import { isOpenPipe, resolveUserPath } from '#support/files/text-file';
 import { fallBackTo } from '#support/ignored-errors';
 import { formatShellLine } from '#support/processes/shell-quoting';
-import { normalizeId } from '#protocols/marathon/definition/path-id';
 import { unreadableFileOf } from '../../../config/find.ts';
 import { type ConfigSources, findFile } from '../../../config/load.ts';
 import type { Build } from '../../../config/types.ts';
