@@ -1,5 +1,6 @@
 import { effect } from '@preact/signals';
 import { urgentWorkloads } from './data/attention.ts';
+import { areNodesCurrent } from './data/coverage.ts';
 import { drafts } from './data/drafts.ts';
 import { type Connection, connection } from './data/live.ts';
 import { route } from './data/router.ts';
@@ -235,9 +236,7 @@ effect(() => {
 
 /** Says on every page which nodes are down, and what to do. */
 function OutageBar() {
-  const { console: server, cutOff } = connection.value;
-  // The last known state of the nodes may be wrong by now.
-  if (server === 'lost' || cutOff) return null;
+  if (!areNodesCurrent.value) return null;
   const outage = cluster.value && outageOf(cluster.value);
   if (!outage) return null;
   return (

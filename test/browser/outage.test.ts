@@ -59,3 +59,46 @@ it.skipIf(noBrowser)(
     await page.getByRole('row', { name: /checking node-\d/ }).waitFor();
   },
 );
+
+it.skipIf(noBrowser)(
+  'the console heals its own partitioned node when no other console has a quorum',
+  async ({ workspace, onTestFinished }) => {
+    await workspace.run('up', '--no-samples', '--json').json();
+    const { url } = await workspace.run('open', '--json').json<{ url: string }>();
+    const browser = await startBrowser();
+    onTestFinished(() => browser.close());
+    const page = await (await newContext(browser)).newPage();
+    const findServingNode = () => page.getByRole('listitem').filter({ hasText: new URL(page.url()).hostname });
+    await page.goto(`${url}/#/nodes`);
+    const killed = (await findServingNode().getAttribute('aria-label'))!;
+
+    // The next console's events are held back, so that the page only has the state that it has brought along.
+    const { origin } = new URL(page.url());
+    let release = () => {};
+    const released = new Promise<void>((resolve) => (release = resolve));
+    await page.route(
+      (to) => to.origin !== origin && to.pathname === '/api/events',
+      (route) => released.then(() => route.continue()),
+    );
+    await workspace.run('node', 'kill', killed, '--json').json();
+    await expect.poll(() => new URL(page.url()).origin).not.toBe(origin);
+    await page.getByRole('listitem', { name: killed }).getByText('checking').waitFor();
+    expect(await page.locator('.node .good').count()).toBe(0);
+    release();
+
+    const node = findServingNode();
+    const name = (await node.getAttribute('aria-label'))!;
+    const bar = page.getByRole('region', { name: 'Outage' });
+    await node.getByRole('button', { name: 'Partition' }).click();
+    await bar.getByText(/2 of 3 nodes are down.*no quorum/).waitFor();
+    await page.getByText('The page tries again by itself.').waitFor();
+
+    await page.goto(page.url().replace('#/nodes', '#/agents'));
+    for (const row of [`${killed} failed`, `${name} partitioned`, /node-\d checking/])
+      await page.getByRole('row', { name: row }).waitFor();
+
+    await page.getByRole('link', { name: 'Cluster', exact: true }).click();
+    await node.getByRole('button', { name: 'Heal' }).click();
+    await bar.getByText('1 of 3 nodes is down').waitFor();
+  },
+);

@@ -9,8 +9,11 @@ const diagnosedFingerprints = signal<ReadonlyMap<string, string>>(new Map());
 const missedChangesAt = signal(0);
 const fetchedAllAt = signal(0);
 
+/** Whether the page has the nodes' present state. Without it, a task that Marathon lists may be on a dead node. */
+export const areNodesCurrent = signal(false);
+
 /** Whether all apps and pods were fetched and diagnosed since the last failed request or lost connection. */
-export const isUpToDate = computed(() => fetchedAllAt.value > missedChangesAt.value);
+export const isUpToDate = computed(() => areNodesCurrent.value && fetchedAllAt.value > missedChangesAt.value);
 
 /** The ids of the apps and pods whose incidents the last poll has brought. */
 export const idsWithKnownIncidents = signal<ReadonlySet<string>>(new Set());

@@ -10,19 +10,22 @@ import type { MarathonEvent } from '#protocols/marathon/types';
 import { messageOf } from '#support/errors';
 import {
   findLeaders,
+  hideUnseenServices,
   isIsolated,
   type Leaders,
   leaderOf,
   listLeaderChanges,
   listNodeChanges,
+  nodeServing,
   outageOf,
 } from '../model/cluster.ts';
 import { findStaleData, joinStale, nothingStale, type Stale } from '../model/staleness.ts';
 import { mesosChanges } from './agents.ts';
-import { recordMissedChanges } from './coverage.ts';
+import { areNodesCurrent, recordMissedChanges } from './coverage.ts';
 import { drafts } from './drafts.ts';
 import { logEvent } from './event-log.ts';
 import { reloadIfOutdated } from './other-build.ts';
+import { getJson } from './requests.ts';
 import { movedState } from './router.ts';
 import { cluster, clusterChanges, pickAppsToPoll, recordClusterChange, refreshStore } from './store.ts';
 
@@ -36,7 +39,7 @@ export interface Connection {
   apps?: string;
   /** While this page's console is lost: whether the console of another node responds. */
   otherConsoleResponds?: boolean;
-  /** Whether the node that serves this page is cut off from the others, although the browser still reaches them. */
+  /** Whether the node that serves this page is cut off from the others, and one of them can take over. */
   cutOff?: boolean;
   /** When the first connection was lost, in ms since 1970. */
   lostAt?: number;
@@ -50,6 +53,12 @@ export const isMarathonUnavailable = computed(() => {
   if (server === 'lost' || marathon === 'lost' || apps !== undefined) return true;
   return cluster.value !== undefined && outageOf(cluster.value) !== undefined && !leaderOf(cluster.value, 'marathon');
 });
+
+/** Whether what the page has read from the Mesos master still holds. */
+export const isMesosCurrent = computed(
+  () =>
+    areNodesCurrent.value && connection.value.mesos !== 'lost' && !(cluster.value && outageOf(cluster.value)?.leaderless),
+);
 
 const everything: Stale = { ids: 'all', deployments: true };
 /** Events come in bursts; the changed data is requested once for each. */
@@ -154,7 +163,7 @@ export function subscribeToEvents(): void {
   tabChannel.onmessage = () => {
     if (document.visibilityState === 'visible') return;
     closeStream();
-    const pollTimer = setInterval(markStale, hiddenPollMs, everything);
+    const pollTimer = setInterval(pollWithoutStream, hiddenPollMs);
     const resume = () => {
       clearInterval(pollTimer);
       subscribeToEvents();
@@ -165,6 +174,7 @@ export function subscribeToEvents(): void {
     closeStream();
     streamFailures += 1;
     markLost('console');
+    areNodesCurrent.value = false;
     setTimeout(subscribeToEvents, retryMs);
     void failOverToOtherConsole();
   };
@@ -197,6 +207,13 @@ export function subscribeToEvents(): void {
     const event = JSON.parse(data) as { type: string };
     logEvent('mesos', event.type, event);
     mesosChanges.value++;
+  });
+}
+
+function pollWithoutStream(): void {
+  markStale(everything);
+  getJson<ConsoleCluster>('cluster').then(onClusterUpdate, () => {
+    areNodesCurrent.value = false;
   });
 }
 
@@ -245,23 +262,24 @@ function onClusterUpdate(current: ConsoleCluster): void {
   const wasIsolated = isolatedView !== undefined;
   isolatedView = isIsolated(current, location.origin) ? current : undefined;
   // An isolated console reports all other nodes as down. Keep the last known state until it is clear who is cut off.
-  if (!isolatedView || !cluster.peek()) showCluster(current);
+  const isClear = !isolatedView || nodeServing(current, location.origin)?.state === 'partitioned';
+  if (isClear || !cluster.peek()) showCluster(current);
+  else if (!wasIsolated) areNodesCurrent.value = false;
   if (isolatedView && !wasIsolated) void watchIsolation();
 }
 
-/** Finds out whether the other nodes are down or this page's is cut off, and then moves to one of them. */
+/** Moves to a console that has apps to show. While there is none, the page shows what its own console sees. */
 async function watchIsolation(): Promise<void> {
   for (let attempt = 1; isolatedView; attempt++) {
     const responses = await probeOtherConsoles();
     if (!isolatedView || connection.peek().console === 'lost') break;
-    // If the browser reaches other consoles, their nodes run, and so this page's node is the one that is cut off.
-    const cutOff = responses.length > 0;
-    if (cutOff) markLost('cutOff', true);
-    else {
-      updateConnection({ cutOff });
-      showCluster(isolatedView);
-    }
     const next = responses.find(({ ok }) => ok);
+    if (next) markLost('cutOff', true);
+    else {
+      updateConnection({ cutOff: false });
+      // Consoles that respond get some time, since their nodes may be electing a leader.
+      if (responses.length === 0 || attempt > attemptsBeforeMove) showCluster(isolatedView);
+    }
     if (next && attempt > attemptsBeforeMove && connection.peek().marathon === 'lost') moveTo(next.origin);
     await new Promise((resolve) => setTimeout(resolve, retryMs));
   }
@@ -272,9 +290,10 @@ async function watchIsolation(): Promise<void> {
 /** The last known leader of each component. It stays while none is known, as when a server is slow to respond. */
 let lastLeaders: Leaders = {};
 
-function showCluster(current: ConsoleCluster): void {
-  const before = cluster.peek();
+function showCluster(reported: ConsoleCluster): void {
+  const [before, current] = [cluster.peek(), hideUnseenServices(reported, location.origin)];
   cluster.value = current;
+  areNodesCurrent.value = true;
   if (!before) return;
   lastLeaders = { ...lastLeaders, ...findLeaders(before) };
   const leaderChanges = listLeaderChanges(lastLeaders, findLeaders(current), componentTitle);

@@ -1,5 +1,8 @@
 import { type Agent, type AgentResources, agentNames, agents, mesosChanges } from '../data/agents.ts';
+import { isMesosCurrent } from '../data/live.ts';
 import { getJson } from '../data/requests.ts';
+import { cluster, findNode } from '../data/store.ts';
+import { type AgentState, judgeAgent } from '../model/cluster.ts';
 import { formatCpus, formatMemory } from '../model/format.ts';
 import { type Column, Listing } from '../parts/listing.tsx';
 import { Ago } from '../parts/time.tsx';
@@ -50,18 +53,16 @@ const registeredColumn: Column<{ registered_time: number }> = {
 };
 const idColumn: Column<{ id: string }> = { title: 'Id', cell: ({ id }) => <span class="mono soft">{id}</span> };
 
-function describeFrameworkState({ active, connected }: Framework): string {
-  if (active) return 'active';
-  return connected ? 'inactive' : 'disconnected';
+function FrameworkState({ active, connected }: Framework) {
+  if (!active) return <span class="condition plain">{connected ? 'inactive' : 'disconnected'}</span>;
+  return isMesosCurrent.value ? <span class="condition good">active</span> : <span class="condition checking">checking</span>;
 }
 
 const frameworkColumns: Column<Framework>[] = [
   { title: 'Name', cell: ({ name }) => <strong>{name}</strong> },
   {
     title: 'State',
-    cell: (framework) => (
-      <span class={`condition ${framework.active ? 'good' : 'plain'}`}>{describeFrameworkState(framework)}</span>
-    ),
+    cell: (framework) => <FrameworkState {...framework} />,
   },
   { title: 'Roles', cell: ({ roles, role }) => (roles ?? [role]).join(', ') },
   { title: 'Tasks', number: true, cell: ({ tasks }) => tasks.length },
@@ -85,12 +86,13 @@ export function FrameworksView() {
   );
 }
 
-const agentColumns: Column<Agent>[] = [
-  { title: 'Node', cell: ({ id }) => <strong>{agentNames.value.get(id)}</strong> },
-  {
-    title: 'State',
-    cell: ({ active }) => <span class={`condition ${active ? 'good' : 'bad'}`}>{active ? 'active' : 'lost'}</span>,
-  },
+/** A registered agent, or a node whose agent the master doesn't list. */
+interface AgentRow extends AgentState {
+  readonly name: string;
+  readonly agent: Agent | undefined;
+}
+
+const registeredAgentColumns: Column<Agent>[] = [
   { title: 'Used', cell: ({ used_resources: used }) => formatResources(used) },
   { title: 'Total', cell: ({ resources }) => formatResources(resources) },
   {
@@ -105,15 +107,31 @@ const agentColumns: Column<Agent>[] = [
   idColumn,
 ];
 
+const agentColumns: Column<AgentRow>[] = [
+  { title: 'Node', cell: ({ name }) => <strong>{name}</strong> },
+  { title: 'State', cell: ({ text, tone }) => <span class={`condition ${tone}`}>{text}</span> },
+  ...registeredAgentColumns.map(({ title, cell }) => ({ title, cell: ({ agent }: AgentRow) => agent && cell(agent) })),
+];
+
 export function AgentsView() {
-  const nameOf = ({ id }: Agent) => agentNames.value.get(id) ?? '';
-  const sorted = agents.value?.toSorted((a, b) => nameOf(a).localeCompare(nameOf(b), 'en', { numeric: true }));
+  const nodes = cluster.value?.nodes ?? [];
+  const isCurrent = isMesosCurrent.value && agents.value !== undefined;
+  const toRow = (name: string, agent?: Agent): AgentRow => {
+    const node = nodes.find((each) => each.name === name);
+    return { name, agent, ...judgeAgent(node, agent, isCurrent) };
+  };
+  const registered = (agents.value ?? []).map((agent) =>
+    toRow(findNode.value(agent.hostname, agent.id)?.name ?? agentNames.value.get(agent.id) ?? '', agent),
+  );
+  const unlisted = nodes.filter((node) => registered.every(({ name }) => name !== node.name));
+  const rows = [...registered, ...unlisted.map(({ name }) => toRow(name))];
+  rows.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
   return (
     <Listing
       label="Agents"
-      items={{ value: sorted, error: undefined }}
+      items={{ value: agents.value || rows.length > 0 ? rows : undefined, error: undefined }}
       columns={agentColumns}
-      keyOf={({ id }) => id}
+      keyOf={({ name, agent }) => agent?.id ?? name}
       empty="No agent has registered with the master."
     />
   );

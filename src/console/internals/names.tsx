@@ -39,7 +39,7 @@ export function NamesView() {
   const isClusterLoaded = cluster.value !== undefined;
   const nodes = cluster.value?.nodes ?? [];
   const node = nodes.find(({ services }) =>
-    services.some(({ component, state }) => component === 'mesos-dns' && state !== 'down'),
+    services.some(({ component, state }) => component === 'mesos-dns' && state === 'running'),
   )?.name;
   const { value, error } = useResource(
     async (signal) => {

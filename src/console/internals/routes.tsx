@@ -31,7 +31,7 @@ const columns: Column<RouteEntry>[] = [
 /** The routes of the nearest load balancer that runs. They are polled, since the balancer sends no events. */
 export function RoutesView() {
   const { balancers, absence } = findBalancers(cluster.value);
-  const node = balancers.find(({ state }) => state !== 'down')?.name;
+  const node = balancers.find(({ state }) => state === 'running')?.name;
   const { value, error } = useResource(
     async (signal) => (node === undefined ? undefined : getJson<RouteTable>(`balancer/${node}/routes`, signal)),
     [node],

@@ -107,6 +107,42 @@ export function isIsolated(cluster: ConsoleCluster, origin: string): boolean {
   return self !== undefined && others.length > 0 && others.every(isUnresponsive);
 }
 
+/** A console on a partitioned node reports the services of all other nodes as down, but it only can't see them. */
+export function hideUnseenServices(cluster: ConsoleCluster, origin: string): ConsoleCluster {
+  const self = nodeServing(cluster, origin);
+  if (self?.state !== 'partitioned') return cluster;
+  const nodes = cluster.nodes.map((node) =>
+    node !== self && (node.state === 'running' || node.state === 'partitioned')
+      ? { ...node, services: node.services.map(({ state: _, ...service }) => service) }
+      : node,
+  );
+  return { ...cluster, nodes };
+}
+
+/** An agent's state in a word, with its colour. */
+export interface AgentState {
+  readonly text: string;
+  readonly tone: 'good' | 'bad' | 'checking';
+}
+
+/**
+ * The master notices a lost agent late, and a cut-off master never does, so the state of the node comes first.
+ * @param agent the master's entry, if it has one
+ * @param isCurrent whether the master's list still holds
+ */
+export function judgeAgent(
+  node: ConsoleNode | undefined,
+  agent: { readonly active: boolean } | undefined,
+  isCurrent: boolean,
+): AgentState {
+  if (node && toNodeState(node).down) return { text: node.state ?? 'doesn’t answer', tone: 'bad' };
+  if (node?.services.some(({ component, state }) => component === 'mesos-agent' && state === 'down'))
+    return { text: 'down', tone: 'bad' };
+  if (!isCurrent) return { text: 'checking', tone: 'checking' };
+  if (!agent) return { text: 'not registered', tone: 'bad' };
+  return agent.active ? { text: 'active', tone: 'good' } : { text: 'lost', tone: 'bad' };
+}
+
 /** The name of the node with the leading service of this kind. */
 export function leaderOf(cluster: ConsoleCluster, component: string): string | undefined {
   return cluster.nodes.find(({ services }) => services.some((each) => each.component === component && each.leader))

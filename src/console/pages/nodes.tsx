@@ -5,9 +5,10 @@ import { usesResources } from '../../features/diagnosis/lost-nodes.ts';
 import { actOnNode, type NodeAction } from '../data/actions.ts';
 import { findNodeName } from '../data/addresses.ts';
 import { type Agent, agents } from '../data/agents.ts';
-import { componentTitle, connection, isMarathonUnavailable } from '../data/live.ts';
+import { areNodesCurrent } from '../data/coverage.ts';
+import { componentTitle, isMarathonUnavailable } from '../data/live.ts';
 import { apps, cluster, clusterChanges, loaded, pods } from '../data/store.ts';
-import { outageOf } from '../model/cluster.ts';
+import { isIsolated, nodeServing, outageOf } from '../model/cluster.ts';
 import { toNodeState } from '../model/down-nodes.ts';
 import { formatCpus, formatMemory, formatTime, plural } from '../model/format.ts';
 import { formatRoute } from '../model/routes.ts';
@@ -45,6 +46,7 @@ export function NodesPage() {
 
 const stateTones: Readonly<Record<string, string>> = {
   running: 'good',
+  checking: 'checking',
   paused: 'waiting',
   partitioned: 'waiting',
   stopped: 'stopped',
@@ -52,14 +54,15 @@ const stateTones: Readonly<Record<string, string>> = {
 };
 
 function Node({ node, currentCluster }: { node: ConsoleNode; currentCluster: ConsoleCluster }) {
-  const { name, address, services, state } = node;
+  const { name, address, services } = node;
+  const state = node.state === 'running' && !areNodesCurrent.value ? 'checking' : node.state;
   const { down } = toNodeState(node);
   const agent = agents.value?.find(({ attributes, hostname }) => attributes.node === name || hostname === address);
   return (
     <li class="panel node" aria-label={name}>
       <header>
         <h2>{name}</h2>
-        {state && <span class={`condition ${doubtIfDisconnected(stateTones[state] ?? 'plain')}`}>{state}</span>}
+        {state && <span class={`condition ${stateTones[state]}`}>{state}</span>}
         {!state && down && <span class="condition bad">doesn’t answer</span>}
         <span class="grow" />
         <span class="soft small mono">{address}</span>
@@ -72,7 +75,7 @@ function Node({ node, currentCluster }: { node: ConsoleNode; currentCluster: Con
       <Load agent={agent} name={name} down={down} />
       {currentCluster.faults === true && <Faults node={node} currentCluster={currentCluster} />}
       {currentCluster.faults !== true && currentCluster.target === undefined && (
-        <Commands cluster={currentCluster.name} node={node} />
+        <Commands node={node} currentCluster={currentCluster} />
       )}
     </li>
   );
@@ -82,7 +85,7 @@ function Service({ service: { component, state, slow, leader }, node }: { servic
   return (
     <li>
       <a
-        class={`condition ${slow ? 'waiting' : doubtIfDisconnected(toneOfService(state))}`}
+        class={`condition ${slow ? 'waiting' : toneOfService(state)}`}
         href={formatRoute({ page: 'internals', section: 'services', item: `${node}/${component}` })}
       >
         {componentTitle(component)}
@@ -94,15 +97,9 @@ function Service({ service: { component, state, slow, leader }, node }: { servic
   );
 }
 
-/** Nothing is green while the page gets no updates about the nodes. */
-function doubtIfDisconnected(tone: string): string {
-  const { console: server, cutOff } = connection.value;
-  return tone === 'good' && (server === 'lost' || cutOff) ? 'checking' : tone;
-}
-
 function toneOfService(state: ConsoleService['state']): string {
   if (state === 'down') return 'bad';
-  return state === 'running' ? 'good' : 'plain';
+  return state === 'running' && areNodesCurrent.value ? 'good' : 'checking';
 }
 
 function describeTaskCount(count: number): string {
@@ -185,10 +182,13 @@ const actions: Readonly<Record<NodeAction, { title: string; means: string; done:
   start: { title: 'Start', means: 'Starts whatever isn’t running', done: 'is being started' },
 };
 
-function listPossibleActions(node: ConsoleNode): NodeAction[] {
+function listPossibleActions(node: ConsoleNode, currentCluster: ConsoleCluster): NodeAction[] {
   const { state } = node;
   // The console can't tell why a container doesn't respond, so it offers every remedy.
   if (state === undefined && toNodeState(node).down) return ['start', 'resume', 'heal'];
+  // A container that reaches no other node may be the one that is partitioned.
+  const isServing = node === nodeServing(currentCluster, location.origin);
+  if (state === undefined && isServing && isIsolated(currentCluster, location.origin)) return ['heal', 'kill'];
   if (state === 'paused') return ['resume', 'kill'];
   if (state === 'partitioned') return ['heal', 'kill'];
   if (state === 'failed' || state === 'stopped') return ['start'];
@@ -202,7 +202,7 @@ function Faults({ node, currentCluster }: { node: ConsoleNode; currentCluster: C
   const act = (action: NodeAction) => performAction(`${name} ${actions[action].done}`, () => actOnNode(name, action));
   return (
     <footer class="line">
-      {listPossibleActions(node).map((action) => (
+      {listPossibleActions(node, currentCluster).map((action) => (
         <ActionButton
           key={action}
           class={`button small ${action === 'kill' ? 'danger' : ''}`}
@@ -235,9 +235,9 @@ function Faults({ node, currentCluster }: { node: ConsoleNode; currentCluster: C
 }
 
 /** Shows the command line for faults that the console can't inject itself. */
-function Commands({ cluster, node }: { cluster: string; node: ConsoleNode }) {
+function Commands({ node, currentCluster }: { node: ConsoleNode; currentCluster: ConsoleCluster }) {
   const { name } = node;
-  const possible = listPossibleActions(node);
+  const possible = listPossibleActions(node, currentCluster);
   const [chosen, choose] = useState<NodeAction>('kill');
   const action = possible.includes(chosen) ? chosen : (possible[0] as NodeAction);
   return (
@@ -249,7 +249,7 @@ function Commands({ cluster, node }: { cluster: string; node: ConsoleNode }) {
         chosen={action}
         onChoose={choose}
       />
-      <Copyable text={`devcluster --cluster ${cluster} ${action === 'start' ? 'start' : `node ${action}`} ${name}`} />
+      <Copyable text={`devcluster --cluster ${currentCluster.name} ${action === 'start' ? 'start' : `node ${action}`} ${name}`} />
     </footer>
   );
 }

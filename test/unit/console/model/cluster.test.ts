@@ -2,10 +2,13 @@ import { expect, it } from 'vitest';
 import type { ConsoleCluster, ConsoleNode } from '#protocols/devcluster/console';
 import {
   findLeaders,
+  hideUnseenServices,
   isIsolated,
+  judgeAgent,
   listLeaderChanges,
   listNodeChanges,
   nodeServing,
+  outageOf,
 } from '../../../../src/console/model/cluster.ts';
 
 function cluster(leader: string | undefined, states: Record<string, ConsoleNode['state']>): ConsoleCluster {
@@ -89,4 +92,32 @@ it('a console is isolated if it reaches none of the nodes that should be running
     nodes: [node('b', 'running'), node('a', 'running', { address: '172.17.0.2' })],
   };
   expect(nodeServing(inDocker, 'http://a:8300')?.address).toBe('172.17.0.2');
+});
+
+function buildNode(name: string, state: ConsoleNode['state'], seen: 'running' | 'down'): ConsoleNode {
+  const service = { state: seen, address: '', url: `http://${name}:8300`, engine: 'embedded', version: '1' } as const;
+  const services = (['console', 'zookeeper', 'mesos-agent'] as const).map((component) => ({ ...service, component }));
+  return { name, address: name, control: true, ...(state && { state }), services };
+}
+
+it('a partitioned console takes the services of running nodes for unknown, and not for down', () => {
+  const nodes = [buildNode('a', 'failed', 'down'), buildNode('b', 'partitioned', 'running'), buildNode('c', 'running', 'down')];
+  const reported = { ...cluster(undefined, {}), nodes };
+  const shown = hideUnseenServices(reported, 'http://b:8300');
+  expect(shown.nodes.map(({ services }) => services[0]?.state)).toEqual(['down', 'running', undefined]);
+  expect(outageOf(shown)).toMatchObject({ down: ['a', 'b'], message: expect.stringContaining('no quorum') });
+  expect(hideUnseenServices(reported, 'http://c:8300')).toBe(reported);
+});
+
+it.each([
+  ['active', 'good', buildNode('a', 'running', 'running'), { active: true }, true],
+  ['checking', 'checking', buildNode('a', 'running', 'running'), { active: true }, false],
+  ['partitioned', 'bad', buildNode('a', 'partitioned', 'running'), { active: true }, true],
+  ['failed', 'bad', buildNode('a', 'failed', 'down'), undefined, false],
+  ['doesn’t answer', 'bad', buildNode('a', undefined, 'down'), { active: true }, true],
+  ['down', 'bad', buildNode('a', 'running', 'down'), { active: true }, true],
+  ['not registered', 'bad', buildNode('a', 'running', 'running'), undefined, true],
+  ['lost', 'bad', undefined, { active: false }, true],
+])('calls an agent "%s"', (text, tone, node, agent, isCurrent) => {
+  expect(judgeAgent(node, agent, isCurrent)).toEqual({ text, tone });
 });
