@@ -1,3 +1,4 @@
+import { isResident } from '#protocols/marathon/definition/normalize';
 import { buildAppPath } from '#protocols/marathon/id-routes';
 import type { PodJson } from '#protocols/marathon/pods';
 import type { AppInfo, AppJson } from '#protocols/marathon/types';
@@ -9,8 +10,10 @@ import {
   findPreviousVersion,
   type VersionReader,
 } from '../../features/versions/history.ts';
+import { inferTaskVersion } from '../model/task-versions.ts';
+import type { TaskRow } from '../model/tasks.ts';
 import { readActivityLog } from './activity-log.ts';
-import { getJson } from './requests.ts';
+import { getJson, RequestError } from './requests.ts';
 import { apps, pods } from './store.ts';
 
 const versionsPath = (id: string, isPod: boolean) =>
@@ -29,6 +32,24 @@ export function readVersion(
   signal?: AbortSignal,
 ): Promise<AppJson | PodJson> {
   return getJson(`marathon${versionsPath(id, isPod)}/${encodeURIComponent(version)}`, signal);
+}
+
+/** Reads the definition that a task was started with. It is undefined if Marathon no longer has that version. */
+export async function readTaskDefinition(
+  id: string,
+  row: TaskRow,
+  signal: AbortSignal,
+): Promise<AppJson | PodJson | undefined> {
+  const [app, pod] = [apps.peek().get(id), pods.peek().get(id)?.spec];
+  if (app && row.old === false) return app;
+  const version =
+    row.version ?? (app && inferTaskVersion(row, await readVersions(id, false, signal), isResident(app)));
+  if (version === undefined) return undefined;
+  if (version === (app ?? pod)?.version) return app ?? pod;
+  return readVersion(id, !app, version, signal).catch((error: unknown) => {
+    if (error instanceof RequestError && error.status === 404) return undefined;
+    throw error;
+  });
 }
 
 /** How many instances a stopped app or pod had before. */

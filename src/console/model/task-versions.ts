@@ -1,10 +1,54 @@
-// Tells the output of an upgrade's new tasks from that of the old ones.
+// Finds the version that a task runs, and tells the output of an upgrade's new tasks from that of the old ones.
 
 import { readCreationTime } from '#protocols/devcluster/console-activity';
 import type { ActivityEntry } from '#protocols/marathon/activity';
+import type { PodHealthCheck, PodJson } from '#protocols/marathon/pods';
+import type { AppJson, EnvValue } from '#protocols/marathon/types';
 import { isPodStatus, listInstances, shortId, type Workload } from '#protocols/marathon/workload';
 import { startsOf } from '../../features/diagnosis/past-ends.ts';
 import type { ActivityRow, TaskVersion } from './activity.ts';
+import type { TaskRow } from './tasks.ts';
+
+/**
+ * Infers the version of a task that Marathon has forgotten. An instance keeps the version that it was created with,
+ * but one with a volume is started again with the newest.
+ * @param versions newest first
+ */
+export function inferTaskVersion(
+  { id, startedAt }: Pick<TaskRow, 'id' | 'startedAt'>,
+  versions: readonly string[],
+  hasVolume: boolean,
+): string | undefined {
+  const at = hasVolume ? startedAt : readCreationTime(id);
+  return at === undefined ? undefined : versions.find((version) => Date.parse(version) <= at);
+}
+
+/** A health check of an app, or of a pod's container. */
+export interface TaskCheck extends Pick<PodHealthCheck, 'intervalSeconds' | 'timeoutSeconds' | 'gracePeriodSeconds'> {
+  readonly protocol: string;
+  /** Its command or path. */
+  readonly subject: string;
+}
+
+/** Selects what a definition says about one task. A container's variables override those of its pod. */
+export function selectTaskSettings(
+  definition: AppJson | PodJson,
+  containerName: string | undefined,
+): { env: Readonly<Record<string, EnvValue>>; checks: TaskCheck[] } {
+  if (!('containers' in definition)) {
+    const { env = {}, healthChecks = [] } = definition;
+    return { env, checks: healthChecks.map((each) => ({ ...each, subject: each.command?.value ?? each.path ?? '' })) };
+  }
+  const { environment, healthCheck } = definition.containers.find(({ name }) => name === containerName) ?? {};
+  return { env: { ...definition.environment, ...environment }, checks: healthCheck ? [toTaskCheck(healthCheck)] : [] };
+}
+
+function toTaskCheck({ exec, http, tcp, ...times }: PodHealthCheck): TaskCheck {
+  if (http) return { ...times, protocol: `MESOS_${http.scheme ?? 'HTTP'}`, subject: http.path ?? '' };
+  if (!exec) return { ...times, protocol: 'MESOS_TCP', subject: tcp?.endpoint ?? '' };
+  const { command } = exec;
+  return { ...times, protocol: 'COMMAND', subject: 'shell' in command ? command.shell : command.argv.join(' ') };
+}
 
 /** Finds when the configuration last changed. Scaling gives a pod a new version too, which only the log tells apart. */
 export function findConfigVersion(workload: Workload, entries: readonly ActivityEntry[]): string {

@@ -29,6 +29,10 @@ export interface TaskRow {
   readonly healthy: boolean | undefined;
   /** Whether a deployment will replace it by one of the app's current definition. */
   readonly old?: boolean;
+  /** The version of the definition that it was started with, if Marathon still says that. */
+  readonly version: string | undefined;
+  /** Its container's name, in a pod. */
+  readonly container?: string;
   /** In ms since 1970. */
   readonly startedAt: number | undefined;
   readonly endedAt: number | undefined;
@@ -67,18 +71,30 @@ export function tasksOfApp(app: AppInfo, mesosTasks: readonly MesosTask[]): Task
   const failure = app.lastTaskFailure;
   const currentRows = (app.tasks ?? []).map((task) => {
     const message = failure?.taskId === task.id ? failure.message : lastStatusOf(byId.get(task.id))?.message;
-    const { mem, cpus } = app;
-    return { ...fromMarathon(app, task, byId.get(task.id), message), mem, cpus, old: !isCurrent(app, task.version) };
+    const old = !isCurrent(app, task.version);
+    return { ...fromMarathon(app, task, byId.get(task.id), message), old, ...(!old && { mem: app.mem, cpus: app.cpus }) };
   });
   const currentIds = new Set(currentRows.map(({ id }) => id));
   const endedRows = [...byId.values()]
     .filter(({ id, state }) => !currentIds.has(id) && terminalStatePattern.test(state))
-    .map((task) => fromMesos(task, failure?.taskId === task.id && isCurrent(app, failure.version) ? app : undefined));
+    .map((task) => fromMesos(app, task, failure?.taskId === task.id ? failure.version : undefined));
   return [
     // Sorting by instance keeps the row of a crashing instance in the same position.
     ...currentRows.sort((a, b) => (a.instance < b.instance ? -1 : 1)),
     ...endedRows.sort((a, b) => (b.endedAt ?? 0) - (a.endedAt ?? 0)),
   ];
+}
+
+export const isReachable = ({ state }: TaskRow): boolean => state !== 'TASK_UNREACHABLE';
+
+/**
+ * Picks the task that best explains a problem. Nothing can be read of an unreachable task, so it comes last.
+ * @param crashedTaskId the task that the app's diagnosis is about
+ */
+export function pickMostRelevantTask(rows: readonly TaskRow[], crashedTaskId: string | undefined): TaskRow | undefined {
+  const reachable = rows.filter(isReachable);
+  const culprit = reachable.find(({ id }) => id === crashedTaskId) ?? reachable.find(({ healthy }) => healthy === false);
+  return culprit ?? reachable[0] ?? rows[0];
 }
 
 /** The master's response to `GET_TASKS`: the tasks of all frameworks that it remembers. */
@@ -140,6 +156,7 @@ function fromMarathon(
     agentId: task.slaveId,
     host: task.host,
     ports: task.ports,
+    version: task.version,
     healthy: wasChecked && live ? task.healthCheckResults.every(({ alive }) => alive) : undefined,
     startedAt: parseTime(task.startedAt ?? task.stagedAt) ?? startTimeOf(mesosTask),
     endedAt: live ? undefined : endTimeOf(mesosTask),
@@ -149,16 +166,18 @@ function fromMarathon(
   };
 }
 
-function fromMesos(task: MesosTask, app: AppInfo | undefined): TaskRow {
+function fromMesos(app: AppInfo, task: MesosTask, version: string | undefined): TaskRow {
+  const definition = version !== undefined && isCurrent(app, version) ? app : undefined;
   return {
     id: task.id,
     instance: instanceOf(task.id),
     name: formatTaskName(task.id),
     state: task.state,
-    end: endText({ taskId: task.id, state: task.state, message: lastStatusOf(task)?.message }, app),
+    end: endText({ taskId: task.id, state: task.state, message: lastStatusOf(task)?.message }, definition),
     agentId: task.slave_id,
     host: undefined,
     ports: [],
+    version,
     healthy: undefined,
     startedAt: startTimeOf(task),
     endedAt: endTimeOf(task),
@@ -185,6 +204,8 @@ function tasksOfPod(pod: PodStatus): TaskRow[] {
           agentId: instance.agentId,
           host: instance.agentHostname,
           ports: container.endpoints.flatMap(({ allocatedHostPort }) => allocatedHostPort ?? []),
+          version: instance.specReference?.split('::versions/')[1],
+          container: container.name,
           healthy: readContainerHealth(container),
           startedAt: parseTime(container.statusSince),
           endedAt: live ? undefined : parseTime(container.lastChanged),

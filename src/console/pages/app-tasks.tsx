@@ -8,7 +8,7 @@ import { apps, diagnoses, pods, workloads } from '../data/store.ts';
 import { usage, useSamples } from '../data/usage.ts';
 import { formatDuration, formatMemory, formatState } from '../model/format.ts';
 import { formatRoute, type TaskView } from '../model/routes.ts';
-import { listTaskRows, type MesosTask, type MesosTasks, rememberedTasks, type TaskRow } from '../model/tasks.ts';
+import { isReachable, listTaskRows, type MesosTask, type MesosTasks, pickMostRelevantTask, rememberedTasks, type TaskRow } from '../model/tasks.ts';
 import { Loading } from '../parts/loading.tsx';
 import { now } from '../parts/time.tsx';
 import { useResource } from '../parts/use-resource.ts';
@@ -63,7 +63,6 @@ export function TasksTab({ id, chosenTaskId, view }: TasksTabProps) {
           starts={rows.filter(({ instance }) => instance === selected.instance)}
           view={view}
           app={app}
-          env={app?.env ?? pod?.spec.environment ?? {}}
         />
       )}
     </>
@@ -84,7 +83,7 @@ function useMesosTasks(app: AppInfo | undefined): readonly MesosTask[] | undefin
 
 /**
  * Selects the task that the user has chosen, or else the one that best explains a problem. An automatic selection stays
- * while its instance exists, so that the output doesn't vanish when a task ends.
+ * while its instance exists and is reachable, so that the output doesn't vanish when a task ends.
  */
 function useSelected(
   id: string,
@@ -101,14 +100,11 @@ function useSelected(
     current &&
     (currentInstances.length === 0 || currentInstances.some(({ instance }) => instance === current.instance));
   const kept = isKept ? find(current.id) : undefined;
-  last.current = chosenTaskId === undefined ? (kept ?? pickMostRelevantTask(id, rows)) : find(chosenTaskId);
-  return last.current;
-}
-
-function pickMostRelevantTask(id: string, rows: readonly TaskRow[]): TaskRow | undefined {
   const diagnosis = diagnoses.value.get(id);
-  const culprit = diagnosis?.kind === 'ended' ? rows.find((row) => row.id === diagnosis.taskId) : undefined;
-  return culprit ?? rows.find((row) => row.healthy === false) ?? rows[0];
+  const crashedTaskId = diagnosis?.kind === 'ended' ? diagnosis.taskId : undefined;
+  const automatic = kept && isReachable(kept) ? kept : pickMostRelevantTask(rows, crashedTaskId);
+  last.current = chosenTaskId === undefined ? automatic : find(chosenTaskId);
+  return last.current;
 }
 
 function TaskTable({ id, rows, selected }: { id: string; rows: readonly TaskRow[]; selected: string | undefined }) {

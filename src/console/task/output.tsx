@@ -13,10 +13,11 @@ interface OutputProps {
 /** The view of an app's output, narrowed to one task. The stream begins near the end, so the whole files can be downloaded. */
 export function Output({ app, task, framework, sandbox: { agentId: agent, path } }: OutputProps) {
   const feed = useMemo(() => createActivityFeed({ app, task, agent, framework }), [task]);
+  const streams = feed.unreadableSources.value.includes(agent) ? [] : ['stdout', 'stderr'];
   return (
     <Timeline feed={feed} label="Output" source="task">
-      {['stdout', 'stderr'].map((stream) => (
-        <a key={stream} class="button small" href={downloadUrl(agent, `${path}/${stream}`)} download>
+      {streams.map((stream) => (
+        <a key={stream} class="button small" href={downloadUrl(agent, `${path}/${stream}`)} download={stream}>
           Download {stream}
         </a>
       ))}

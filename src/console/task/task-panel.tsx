@@ -1,4 +1,4 @@
-import type { AppInfo, EnvValue } from '#protocols/marathon/types';
+import type { AppInfo } from '#protocols/marathon/types';
 import { shortId } from '#protocols/marathon/workload';
 import { startsOf } from '../../features/diagnosis/past-ends.ts';
 import './task.css';
@@ -29,7 +29,6 @@ interface TaskPanelProps {
   view: TaskView;
   /** undefined for pods. */
   app: AppInfo | undefined;
-  env: Readonly<Record<string, EnvValue>>;
 }
 
 const titles: Readonly<Record<TaskView, string>> = {
@@ -41,7 +40,7 @@ const titles: Readonly<Record<TaskView, string>> = {
   shell: 'Shell',
 };
 
-export function TaskPanel({ appId, row, starts, view, app, env }: TaskPanelProps) {
+export function TaskPanel({ appId, row, starts, view, app }: TaskPanelProps) {
   const views = taskViews.filter((each) => each !== 'shell' || row.state === 'TASK_RUNNING');
   return (
     <section class="panel filling" aria-label={`Task ${row.name}`}>
@@ -70,7 +69,7 @@ export function TaskPanel({ appId, row, starts, view, app, env }: TaskPanelProps
           </ActionButton>
         )}
       </header>
-      <View appId={appId} row={row} view={view} app={app} env={env} />
+      <View appId={appId} row={row} view={view} app={app} />
     </section>
   );
 }
@@ -93,14 +92,17 @@ function StartSelector({ appId, row, starts, view }: Pick<TaskPanelProps, 'appId
   );
 }
 
-function View({ appId, row, view, app, env }: Omit<TaskPanelProps, 'starts'>) {
-  if (view === 'environment') return <Environment env={env} task={row} />;
+function View({ appId, row, view, app }: Omit<TaskPanelProps, 'starts'>) {
+  if (view === 'environment') return <Environment key={row.id} appId={appId} row={row} />;
   if (view === 'resources') return <Resources task={row} />;
-  if (view === 'details') return <Details row={row} app={app} task={app?.tasks?.find(({ id }) => id === row.id)} />;
   if (view === 'shell') return <Shell key={row.id} taskId={row.id} />;
-  if (row.agentId === undefined || frameworkId.value === undefined)
-    return <p class="empty">It has no place on a node yet ({formatState(row.state)}).</p>;
-  const sandbox = sandboxOf(row.agentId, frameworkId.value, row.executorId, row.folder);
+  const framework = frameworkId.value;
+  const sandbox = row.agentId && framework ? sandboxOf(row.agentId, framework, row.executorId, row.folder) : undefined;
+  if (view === 'details') {
+    const task = app?.tasks?.find(({ id }) => id === row.id);
+    return <Details key={row.id} appId={appId} row={row} task={task} sandbox={sandbox} />;
+  }
+  if (!sandbox || !framework) return <p class="empty">It has no place on a node yet ({formatState(row.state)}).</p>;
   if (view === 'files') return <Files key={row.id} sandbox={sandbox} />;
-  return <Output key={row.id} app={appId} task={row.id} framework={frameworkId.value} sandbox={sandbox} />;
+  return <Output key={row.id} app={appId} task={row.id} framework={framework} sandbox={sandbox} />;
 }

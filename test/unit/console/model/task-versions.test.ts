@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest';
 import { newInstanceId } from '#marathon/model/ids';
+import type { PodJson } from '#protocols/marathon/pods';
 import type { ActivityRow } from '../../../../src/console/model/activity.ts';
-import { markTaskVersions } from '../../../../src/console/model/task-versions.ts';
+import { inferTaskVersion, markTaskVersions, selectTaskSettings } from '../../../../src/console/model/task-versions.ts';
 import { buildAppInfo } from '../../../support/builders.ts';
 
 const configVersion = '2026-01-01T12:00:00.000Z';
@@ -23,4 +24,24 @@ it('tells the versions of an instance with a volume apart, although it keeps its
 
 it('marks nothing if no row is from an old task', () => {
   expect(mark([rowOf(taskOf(50), 200)])).toEqual([undefined]);
+});
+
+it('infers the version of a forgotten task from the age of its instance, or with a volume from its start', () => {
+  const earlier = '2026-01-01T11:00:00.000Z';
+  const task = { id: taskOf(-5000, 2), startedAt: changedAt + 100 };
+  expect(inferTaskVersion(task, [configVersion, earlier], false)).toBe(earlier);
+  expect(inferTaskVersion(task, [configVersion, earlier], true)).toBe(configVersion);
+  expect(inferTaskVersion(task, [configVersion], false)).toBeUndefined();
+});
+
+it("a pod's container has its own variables and check", () => {
+  const containers = [
+    { name: 'db', environment: { USER: 'db' } },
+    { name: 'web', environment: { MODE: 'web' }, healthCheck: { exec: { command: { argv: ['test', '-f', 'up'] } } } },
+  ];
+  const pod = { environment: { MODE: 'pod', ZONE: 'a' }, containers } as unknown as PodJson;
+  expect(selectTaskSettings(pod, 'web')).toEqual({
+    env: { MODE: 'web', ZONE: 'a' },
+    checks: [{ protocol: 'COMMAND', subject: 'test -f up' }],
+  });
 });

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { type MesosTask, tasksOfApp } from '../../../../src/console/model/tasks.ts';
+import { type MesosTask, pickMostRelevantTask, tasksOfApp } from '../../../../src/console/model/tasks.ts';
 import { buildAppInfo } from '../../../support/builders.ts';
 
 const uuid = '6e9074ef-fa65-11f1-9ec1-a7cdbc6ddc4f';
@@ -36,4 +36,32 @@ it('shows a task as lost with its node after the node has returned', () => {
   const app = buildAppInfo({ id: '/shop/web', tasks: [] });
   const [row] = tasksOfApp(app, [{ ...lost, statuses: [{ state: 'TASK_FAILED', timestamp: 11, message }] }]);
   expect(row?.end).toBe('lost with its node');
+});
+
+const listed = { id: id(2), state: 'TASK_RUNNING', host: 'a', ports: [], healthCheckResults: [] };
+
+it('an old task has its own version, and not the resources of the current one', () => {
+  const [v1, v2] = ['2026-01-01T00:00:00.000Z', '2026-01-02T00:00:00.000Z'];
+  const app = buildAppInfo({
+    id: '/shop/web',
+    mem: 64,
+    versionInfo: { lastConfigChangeAt: v2, lastScalingAt: v2 },
+    tasks: [{ ...listed, version: v1 }],
+    lastTaskFailure: { taskId: id(1), version: v2 },
+  });
+  const rows = tasksOfApp(app, [remembered(id(1), 'TASK_FAILED', 10, 11)]);
+  expect(rows.map(({ version, mem }) => [version, mem])).toEqual([
+    [v1, undefined],
+    [v2, undefined],
+  ]);
+});
+
+it('picks an unreachable task only if there is no other', () => {
+  const tasks = [
+    { ...listed, id: 'a', state: 'TASK_UNREACHABLE' },
+    { ...listed, id: 'b' },
+  ];
+  const rows = tasksOfApp(buildAppInfo({ id: '/shop/web', tasks }), []);
+  expect(pickMostRelevantTask(rows, undefined)?.id).toBe('b');
+  expect(pickMostRelevantTask(rows.slice(0, 1), undefined)?.id).toBe('a');
 });
