@@ -114,8 +114,8 @@ async function readBodyStart(response: Response, bytes: number): Promise<string>
   while (reader && bytesRead < bytes) {
     const { done, value } = await reader.read();
     if (done) return text + decoder.decode();
+    text += decoder.decode(value.subarray(0, bytes - bytesRead), { stream: true });
     bytesRead += value.length;
-    text += decoder.decode(value, { stream: true });
   }
   await reader?.cancel();
   return text;

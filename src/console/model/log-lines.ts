@@ -25,6 +25,16 @@ export const noLines: LogLines = { lines: [], partialLine: { text: '', cut: 0 },
 
 export function appendText(log: LogLines, text: string): LogLines {
   if (text === '') return log;
+  const longer = addText(log, text);
+  return { ...longer, lines: longer.lines.slice(-maxLines) };
+}
+
+/** Splits a text that doesn't grow, and drops none of its lines. */
+export function splitLines(text: string): readonly LogLine[] {
+  return allLines(addText(noLines, text));
+}
+
+function addText(log: LogLines, text: string): LogLines {
   const parts = text.split('\n');
   let partialLine = extend(log.partialLine, parts[0] ?? '');
   const added: LogLine[] = [];
@@ -32,7 +42,7 @@ export function appendText(log: LogLines, text: string): LogLines {
     added.push({ number: log.next + added.length, text: toDisplayText(partialLine.text), cut: partialLine.cut });
     partialLine = extend({ text: '', cut: 0 }, part);
   }
-  return { lines: [...log.lines, ...added].slice(-maxLines), partialLine, next: log.next + added.length };
+  return { lines: [...log.lines, ...added], partialLine, next: log.next + added.length };
 }
 
 /**

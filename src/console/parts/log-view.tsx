@@ -12,6 +12,8 @@ interface LogViewProps {
   label: string;
   /** Shown if there is no text; undefined as long as that isn't known. */
   empty: string | undefined;
+  /** Whether the text is read from its beginning, like a file, and not from its end. */
+  startsAtTop?: boolean;
   /** Other controls above the text, at the beginning and the end. */
   before?: ComponentChildren;
   after?: ComponentChildren;
@@ -22,7 +24,7 @@ const lineHeight = 18;
 const overscanLines = 20;
 
 /** A growing text. It scrolls with new lines until the user scrolls up, and can be searched and paused. */
-export function LogView({ lines: current, label, empty, before, after }: LogViewProps) {
+export function LogView({ lines: current, label, empty, startsAtTop = false, before, after }: LogViewProps) {
   const { search: searchText = '' } = query.value;
   const [pausedLines, setPausedLines] = useState<readonly LogLine[]>();
   const [wrapped, setWrapped] = useState(true);
@@ -55,7 +57,7 @@ export function LogView({ lines: current, label, empty, before, after }: LogView
           />
           {searchText !== '' && (
             <span class="small soft" role="status">
-              {matches.length === 0 ? 'no matches' : `in ${plural(matches.length, 'line')}`}
+              {matches.length === 0 ? 'no matches in the lines shown' : `in ${plural(matches.length, 'line')}`}
             </span>
           )}
         </search>
@@ -76,7 +78,7 @@ export function LogView({ lines: current, label, empty, before, after }: LogView
       {lines.length === 0 && empty === undefined && <Loading />}
       {lines.length === 0 && empty !== undefined && <p class="empty">{empty}</p>}
       {lines.length > 0 && (
-        <Lines lines={lines} label={label} wrapped={wrapped} searchText={searchText} matchLine={matchLine} />
+        <Lines {...{ lines, label, startsAtTop, wrapped, searchText, matchLine }} />
       )}
     </div>
   );
@@ -85,15 +87,16 @@ export function LogView({ lines: current, label, empty, before, after }: LogView
 interface LinesProps {
   lines: readonly LogLine[];
   label: string;
+  startsAtTop: boolean;
   wrapped: boolean;
   searchText: string;
   /** The line of the current match. */
   matchLine: number | undefined;
 }
 
-function Lines({ lines, label, wrapped, searchText, matchLine }: LinesProps) {
+function Lines({ lines, label, startsAtTop, wrapped, searchText, matchLine }: LinesProps) {
   const box = useRef<HTMLDivElement>(null);
-  const isFollowing = useRef(true);
+  const isFollowing = useRef(!startsAtTop);
   const [size, setSize] = useState({ columns: 120, height: 400 });
   const [top, setTop] = useState(0);
   const columns = wrapped ? size.columns : Number.POSITIVE_INFINITY;

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import { formatByteSize } from '#support/text/byte-size';
 import { downloadUrl, type FileEntry, listFolder, readFileStart, type Sandbox } from '../data/sandbox.ts';
-import { allLines, appendText, noLines } from '../model/log-lines.ts';
+import { splitLines } from '../model/log-lines.ts';
 import { Breakable } from '../parts/breakable.tsx';
 import { Loading } from '../parts/loading.tsx';
 import { LogView } from '../parts/log-view.tsx';
@@ -78,21 +78,29 @@ function Breadcrumbs({ folder, onOpen }: { folder: string; onOpen(folder: string
 }
 
 function Entry({ entry, agentId, onOpen }: { entry: FileEntry; agentId: string; onOpen(): void }) {
+  // Agents serve no pipes or sockets, and only list a link as such if it leads out of the sandbox, as a secret's does.
+  const isFile = entry.mode.startsWith('-');
+  const name = <Breakable>{nameOf(entry)}</Breakable>;
   return (
     <tr>
       <td>
-        <button type="button" class="link" onClick={onOpen}>
-          <Breakable>{nameOf(entry)}</Breakable>
-          {isFolder(entry) && '/'}
-        </button>
+        {isFile || isFolder(entry) ? (
+          <button type="button" class="link" onClick={onOpen}>
+            {name}
+            {isFolder(entry) && '/'}
+          </button>
+        ) : (
+          name
+        )}
+        {entry.mode.startsWith('l') && <span class="soft"> leads out of the sandbox</span>}
       </td>
-      <td class="number">{isFolder(entry) ? '' : formatByteSize(entry.size, 'file')}</td>
+      <td class="number">{isFile && formatByteSize(entry.size, 'file')}</td>
       <td class="number soft">
         <Ago time={entry.mtime * 1000} />
       </td>
       <td class="soft mono">{entry.mode}</td>
       <td class="number">
-        {!isFolder(entry) && (
+        {isFile && (
           <a href={downloadUrl(agentId, entry.path)} download={nameOf(entry)}>
             Download
           </a>
@@ -104,12 +112,13 @@ function Entry({ entry, agentId, onOpen }: { entry: FileEntry; agentId: string; 
 
 function Content({ sandbox, file, onBack }: { sandbox: Sandbox; file: FileEntry; onBack(): void }) {
   const { value, error } = useResource(
-    (signal) => readFileStart(sandbox.agentId, file.path, previewBytes, signal),
+    async (signal) => splitLines(await readFileStart(sandbox.agentId, file.path, previewBytes, signal)),
     [sandbox.agentId, file.path],
   );
   return (
     <LogView
-      lines={allLines(appendText(noLines, value ?? ''))}
+      lines={value ?? []}
+      startsAtTop
       label={nameOf(file)}
       empty={error ?? (value === undefined ? undefined : 'It is empty.')}
       before={

@@ -6,6 +6,7 @@ import {
   findLines,
   mergeOverlappingLog,
   noLines,
+  splitLines,
   splitMatches,
 } from '../../../../src/console/model/log-lines.ts';
 
@@ -40,6 +41,11 @@ describe('output on the page', () => {
     const log = appendText(appendText(noLines, 'a\n'.repeat(100_000)), 'b\n');
     expect(log.lines).toHaveLength(100_000);
     expect([log.lines[0]?.number, log.lines.at(-1)?.number]).toEqual([1, 100_000]);
+  });
+
+  it('keeps the beginning of a file, however many lines it has', () => {
+    const lines = splitLines(`first\n${'a\n'.repeat(100_000)}last`);
+    expect([lines[0]?.text, lines.at(-1)?.text]).toEqual(['first', 'last']);
   });
 
   it('continues after reconnecting without missing or repeating a line', () => {
