@@ -6,7 +6,7 @@ import { isIdInGroup } from '#protocols/marathon/definition/path-id';
 import type { SizeMark } from '#protocols/mesos/output-times';
 import { formatByteSize } from '#support/text/byte-size';
 import { sanitizeForTerminal } from '#support/text/terminal-text';
-import { matchesWords } from '#support/text/word-filter';
+import { buildTextFilter } from '#support/text/word-filter';
 import { dateByOutcome, describeActivity } from '../../features/activity/text.ts';
 import { formatRemedy } from '../../features/diagnosis/text.ts';
 import { hasKnownApp, isProblem } from '../../features/incidents/state.ts';
@@ -161,12 +161,13 @@ export function trimFairly(rows: readonly ActivityRow[], limit: number): readonl
 export function buildRowFilter({ app = '', show = '', text = '', version = '' }: Query): (row: ActivityRow) => boolean {
   const groups = app.split(',').filter(Boolean);
   const isOneVersion = version === 'old' || version === 'new';
+  const matchesText = buildTextFilter(text);
   return (row) => {
     if (isOneVersion && row.version !== undefined && row.version !== version) return false;
     if (groups.length > 0 && row.app !== '/' && !groups.some((group) => isIdInGroup(row.app, group))) return false;
     if (show === 'errors' && row.level !== 'error' && row.kind !== 'bad' && row.kind !== 'skipped') return false;
     if (show === (isEntry(row) ? 'output' : 'events')) return false;
-    return matchesWords(`${row.app} ${row.text} ${row.line ?? ''}`, text);
+    return matchesText(`${row.app} ${row.text} ${row.line ?? ''}`);
   };
 }
 

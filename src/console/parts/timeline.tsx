@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
+import { parseFilter } from '#support/text/word-filter';
 import { partialNotice } from '../../features/activity/partial.ts';
 import type { ActivityFeed } from '../data/activity.ts';
 import { isMarathonUnavailable } from '../data/live.ts';
@@ -12,6 +13,8 @@ import { SearchField } from './search-field.tsx';
 import { visible } from './time.tsx';
 
 const kinds = Object.entries({ '': 'All', events: 'Events', output: 'Output', errors: 'Errors' });
+
+const searchNotice = 'Only the latest output is searched, not the beginning of a long one. Tasks has downloads of all of it.';
 
 interface TimelineProps {
   feed: ActivityFeed;
@@ -53,7 +56,7 @@ export function Timeline({ feed, label, source, defaultVersion = '', children }:
       <ActivityStream
         rows={rows}
         source={source}
-        highlightedWord={text.split(/\s+/).find((word) => /^[^-]/.test(word)) ?? ''}
+        highlightedWord={parseFilter(text).find(({ isExcluded }) => !isExcluded)?.text ?? ''}
         empty={empty}
         isLoading={isLoading}
         isPaused={pausedRows !== undefined}
@@ -63,6 +66,7 @@ export function Timeline({ feed, label, source, defaultVersion = '', children }:
       <p class="activity-status small soft" role="status">
         {[
           pausedRows && 'Paused: new lines are shown when you resume.',
+          (text !== '' || show === 'errors') && searchNotice,
           activity.value?.partial && partialNotice,
           ...unreadableSources.value.map(describeUnreadable),
         ]

@@ -9,7 +9,7 @@ import {
 import { parseTaskId } from '#protocols/devcluster/console-activity';
 import { createTimeoutSignal } from '#support/async/timeout-signal';
 import { messageOf, valueOr } from '#support/errors';
-import { matchesWords } from '#support/text/word-filter';
+import { buildTextFilter } from '#support/text/word-filter';
 import type { Clock } from '#support/time/clock';
 import { commonHeaders } from './browser-security.ts';
 import { openLog } from './logs.ts';
@@ -17,7 +17,7 @@ import { openLog } from './logs.ts';
 const maxRequests = 200;
 
 export async function serveAppRequests(settings: ConsoleSettings, query: URLSearchParams, clock: Clock) {
-  const [app, filter] = [query.get('app') ?? '', query.get('filter') ?? ''];
+  const [app, matches] = [query.get('app') ?? '', buildTextFilter(query.get('filter') ?? '')];
   const range = { lines: searchedLines, bytes: 1_500_000, follows: false, signal: createTimeoutSignal(10_000), clock };
   const problems: string[] = [];
   const readLog = async (node: string, component: string) => {
@@ -33,7 +33,7 @@ export async function serveAppRequests(settings: ConsoleSettings, query: URLSear
   const matching = (await Promise.all([...readLogs('nodes', 'load-balancer'), ...readLogs('consoles', 'console')]))
     .flat()
     .filter(({ method, host, path, status, node }) =>
-      matchesWords(`${method} ${host}${path} ${status} ${node}`, filter),
+      matches(`${method} ${host}${path} ${status} ${node}`),
     )
     .sort((a, b) => Date.parse(b.at) - Date.parse(a.at));
   const body: AppRequests = {
