@@ -46,10 +46,11 @@ export function recordRequest(recorder: RequestRecorder, record: RequestRecord):
     recordClientLeaving(recorder, record);
     return;
   }
-  writeLine(recorder, record, status, status >= 500 ? record.reason : undefined);
+  if (exchange.isCutOff) writeLine(recorder, record, 'aborted', `The app's response (${status}) was cut off.`);
+  else writeLine(recorder, record, status, status >= 500 ? record.reason : undefined);
   if (!task) return;
   if (status < 500) {
-    if (appHeaders) recorder.failedRequests.addSuccess(task, status, () => formatRequest(exchange));
+    if (appHeaders && !exchange.isCutOff) recorder.failedRequests.addSuccess(task, status, () => formatRequest(exchange));
     return;
   }
   // An app often fails because its client is gone, and nobody sees that response.

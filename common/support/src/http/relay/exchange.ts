@@ -24,6 +24,8 @@ export interface Exchange {
   appHeaders?: readonly string[];
   /** Whether the client had closed its side when the response began. */
   isAbandoned?: boolean;
+  /** Whether the app's response has ended early, while the client was waiting for the rest. */
+  isCutOff?: boolean;
   /** Whether the connection may carry another request. */
   keepsAlive: boolean;
 }

@@ -57,6 +57,7 @@ export async function forwardRequest(
   } catch (error) {
     app.socket.destroy();
     if (exchange.status === undefined) return client.socket.writable ? (error as Error) : undefined;
+    exchange.isCutOff = relay.response !== undefined && !isComplete(relay.response.body) && !client.isEnded;
     // Only the end of the connection tells the client that a response is incomplete.
     exchange.keepsAlive = false;
     return undefined;
