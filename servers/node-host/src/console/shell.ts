@@ -10,8 +10,11 @@ import { splitAddress } from '#support/net/server-address';
 import { getAgentAddress, readJsonResponse, readResponseText, type ServiceClient } from './service-client.ts';
 
 const server = new WebSocketServer({ noServer: true, maxPayload: 1 << 20 });
-/** Starts bash if it is installed, and otherwise sh. No user settings are read, since a task has no home folder. */
-const shellCommand = "export PS1='$ '; command -v bash >/dev/null && exec bash --norc; exec sh";
+/**
+ * Starts bash if it is installed, and otherwise sh. No user settings are read, since a task has no home folder. The
+ * page's terminal sends UTF-8, which bash drops without a locale.
+ */
+const shellCommand = `export PS1='$ ' LANG="\${LANG:-C.UTF-8}"; command -v bash >/dev/null && exec bash --norc; exec sh`;
 
 /**
  * Connects a page to a shell in a task through nested containers of Mesos' agents, like `task exec` of Mesos' own

@@ -35,6 +35,8 @@ it('a page opens a shell in a task, as large as its window', async () => {
     );
   });
   await eventually(() => expect(terminal.shown).toContain('in t\r\n'));
+  terminal.socket.send(Buffer.from('echo "caf""é $LANG"\n'));
+  await eventually(() => expect(terminal.shown).toContain('café C.UTF-8'));
   terminal.socket.send(Buffer.from('exit 7\n'));
   await eventually(() => expect(terminal.said).toEqual([{ exit: 7 }]));
 
