@@ -119,8 +119,10 @@ async function withEvidence(cause: Cause, workload: Workload, evidence: Evidence
     awaitsOffer(cause) && (await gather(evidence, "Marathon's limits", () => evidence.local?.findLimit(workload)));
   if (limit) return { kind: 'unplaced', reasons: [], unsupported: `${limit.problem}; ${limit.remedy}` };
   switch (cause.kind) {
-    case 'ended':
-      return { ...cause, ...(await fetchEndOutput(cause.taskId, evidence)) };
+    case 'ended': {
+      const program = describeTask(workload, cause.taskId)?.args[0];
+      return { ...cause, ...(await fetchEndOutput(cause.taskId, program, evidence)) };
+    }
     case 'starting':
       return addAwaitedDetails(cause, evidence);
     case 'unhealthy': {

@@ -5,6 +5,7 @@ import type { FailurePeriod } from '#protocols/mesos/task-inspection';
 import { withDeadline } from '#support/async/deadline';
 import { tailWithErrorLine } from '#support/text/error-line';
 import { type Evidence, gather } from '../evidence.ts';
+import { hasExecutionFailed } from '../task-end.ts';
 import { wasKilledByCheck } from './rules/checks.ts';
 import type { Situation } from './rules/types.ts';
 
@@ -12,8 +13,10 @@ const finalLineCount = 10;
 /** A deployment's verdict waits for the lines of a crash, so a hanging agent must not delay them for long. */
 const timeoutMs = 2000;
 
+/** @param program the first of the task's `args` */
 export async function fetchEndOutput(
   taskId: string,
+  program: string | undefined,
   evidence: Evidence,
 ): Promise<{ lines: readonly string[]; finalLines?: readonly string[] }> {
   const createTimeoutError = () => new Error("its agent didn't respond in time");
@@ -24,7 +27,9 @@ export async function fetchEndOutput(
     gather(evidence, `the output of ${taskId}`, () => evidence.mesos.lines(taskId)),
     gather(evidence, `the final output of ${taskId}`, fetchFinal),
   ]);
-  return { lines, ...(final?.lines && { finalLines: tailWithErrorLine(final.lines, finalLineCount, final.lines) }) };
+  // The final output only has what the task itself wrote, so it lacks the agent's note that the program can't be run.
+  if (!final?.lines || hasExecutionFailed(lines, program)) return { lines };
+  return { lines, finalLines: tailWithErrorLine(final.lines, finalLineCount, final.lines) };
 }
 
 /**

@@ -531,6 +531,12 @@ describe("a task's output", () => {
     expect(await formatDiagnosisOf(crash(), write('Error: handled'), { failureOutput })).toBe(reason);
   });
 
+  it("is the agent's note on a misspelt program, although the task itself has written nothing", async () => {
+    const note = "Failed to execute 'nod': no such program";
+    const sources = { lines: async () => [note], failureOutput: async () => ({ lines: [] }) };
+    expect(await formatDiagnosisOf(crash({ cmd: undefined, args: ['nod'] }), {}, sources)).toContain(note);
+  });
+
   it('has no error from before its last passed check', async () => {
     const [lastSuccess, lastFailure] = [1000, 2000].map((ms) => new Date(startedAt + ms).toISOString());
     const app = createApp({
