@@ -353,3 +353,11 @@ it('logs each request without its query, also those that no app gets', async () 
       `request method=GET host=${host} path=/ app=/web task=task-${app} status=aborted time=… reason="The client left before the app responded."\n`,
     ]);
 });
+
+it('logs a response that the app cuts off as aborted', async () => {
+  const lines: string[] = [];
+  const log = createLogger((line) => lines.push(line), 'load-balancer');
+  const app = await serveHttp((_, response) => response.write('half', () => response.destroy()));
+  openClient(await startWeb(app, {}, { log })).write(get());
+  await expect.poll(() => lines.join()).toMatch(/status=aborted .*response \(200\) was cut off/);
+});
