@@ -97,7 +97,7 @@ it.skipIf(noBrowser)(
     for (const row of [`${killed} failed`, `${name} partitioned`, /node-\d checking/])
       await page.getByRole('row', { name: row }).waitFor();
 
-    await page.getByRole('link', { name: 'Cluster', exact: true }).click();
+    await page.goBack();
     await node.getByRole('button', { name: 'Heal' }).click();
     await bar.getByText('1 of 3 nodes is down').waitFor();
   },

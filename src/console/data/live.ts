@@ -57,7 +57,9 @@ export const isMarathonUnavailable = computed(() => {
 /** Whether what the page has read from the Mesos master still holds. */
 export const isMesosCurrent = computed(
   () =>
-    areNodesCurrent.value && connection.value.mesos !== 'lost' && !(cluster.value && outageOf(cluster.value)?.leaderless),
+    areNodesCurrent.value &&
+    connection.value.mesos !== 'lost' &&
+    !(cluster.value && outageOf(cluster.value)?.leaderless),
 );
 
 const everything: Stale = { ids: 'all', deployments: true };

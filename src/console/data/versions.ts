@@ -42,8 +42,7 @@ export async function readTaskDefinition(
 ): Promise<AppJson | PodJson | undefined> {
   const [app, pod] = [apps.peek().get(id), pods.peek().get(id)?.spec];
   if (app && row.old === false) return app;
-  const version =
-    row.version ?? (app && inferTaskVersion(row, await readVersions(id, false, signal), isResident(app)));
+  const version = row.version ?? (app && inferTaskVersion(row, await readVersions(id, false, signal), isResident(app)));
   if (version === undefined) return undefined;
   if (version === (app ?? pod)?.version) return app ?? pod;
   return readVersion(id, !app, version, signal).catch((error: unknown) => {

@@ -55,7 +55,11 @@ const idColumn: Column<{ id: string }> = { title: 'Id', cell: ({ id }) => <span 
 
 function FrameworkState({ active, connected }: Framework) {
   if (!active) return <span class="condition plain">{connected ? 'inactive' : 'disconnected'}</span>;
-  return isMesosCurrent.value ? <span class="condition good">active</span> : <span class="condition checking">checking</span>;
+  return isMesosCurrent.value ? (
+    <span class="condition good">active</span>
+  ) : (
+    <span class="condition checking">checking</span>
+  );
 }
 
 const frameworkColumns: Column<Framework>[] = [

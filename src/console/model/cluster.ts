@@ -113,7 +113,7 @@ export function hideUnseenServices(cluster: ConsoleCluster, origin: string): Con
   if (self?.state !== 'partitioned') return cluster;
   const nodes = cluster.nodes.map((node) =>
     node !== self && (node.state === 'running' || node.state === 'partitioned')
-      ? { ...node, services: node.services.map(({ state: _, ...service }) => service) }
+      ? { ...node, services: node.services.map(({ state: _state, slow: _slow, ...service }) => service) }
       : node,
   );
   return { ...cluster, nodes };

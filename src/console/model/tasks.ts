@@ -72,7 +72,11 @@ export function tasksOfApp(app: AppInfo, mesosTasks: readonly MesosTask[]): Task
   const currentRows = (app.tasks ?? []).map((task) => {
     const message = failure?.taskId === task.id ? failure.message : lastStatusOf(byId.get(task.id))?.message;
     const old = !isCurrent(app, task.version);
-    return { ...fromMarathon(app, task, byId.get(task.id), message), old, ...(!old && { mem: app.mem, cpus: app.cpus }) };
+    return {
+      ...fromMarathon(app, task, byId.get(task.id), message),
+      old,
+      ...(!old && { mem: app.mem, cpus: app.cpus }),
+    };
   });
   const currentIds = new Set(currentRows.map(({ id }) => id));
   const endedRows = [...byId.values()]
@@ -93,7 +97,8 @@ export const isReachable = ({ state }: TaskRow): boolean => state !== 'TASK_UNRE
  */
 export function pickMostRelevantTask(rows: readonly TaskRow[], crashedTaskId: string | undefined): TaskRow | undefined {
   const reachable = rows.filter(isReachable);
-  const culprit = reachable.find(({ id }) => id === crashedTaskId) ?? reachable.find(({ healthy }) => healthy === false);
+  const culprit =
+    reachable.find(({ id }) => id === crashedTaskId) ?? reachable.find(({ healthy }) => healthy === false);
   return culprit ?? reachable[0] ?? rows[0];
 }
 

@@ -8,7 +8,15 @@ import { apps, diagnoses, pods, workloads } from '../data/store.ts';
 import { usage, useSamples } from '../data/usage.ts';
 import { formatDuration, formatMemory, formatState } from '../model/format.ts';
 import { formatRoute, type TaskView } from '../model/routes.ts';
-import { isReachable, listTaskRows, type MesosTask, type MesosTasks, pickMostRelevantTask, rememberedTasks, type TaskRow } from '../model/tasks.ts';
+import {
+  isReachable,
+  listTaskRows,
+  type MesosTask,
+  type MesosTasks,
+  pickMostRelevantTask,
+  rememberedTasks,
+  type TaskRow,
+} from '../model/tasks.ts';
 import { Loading } from '../parts/loading.tsx';
 import { now } from '../parts/time.tsx';
 import { useResource } from '../parts/use-resource.ts';

@@ -249,7 +249,9 @@ function Commands({ node, currentCluster }: { node: ConsoleNode; currentCluster:
         chosen={action}
         onChoose={choose}
       />
-      <Copyable text={`devcluster --cluster ${currentCluster.name} ${action === 'start' ? 'start' : `node ${action}`} ${name}`} />
+      <Copyable
+        text={`devcluster --cluster ${currentCluster.name} ${action === 'start' ? 'start' : `node ${action}`} ${name}`}
+      />
     </footer>
   );
 }

@@ -77,9 +77,7 @@ export function LogView({ lines: current, label, empty, startsAtTop = false, bef
       </div>
       {lines.length === 0 && empty === undefined && <Loading />}
       {lines.length === 0 && empty !== undefined && <p class="empty">{empty}</p>}
-      {lines.length > 0 && (
-        <Lines {...{ lines, label, startsAtTop, wrapped, searchText, matchLine }} />
-      )}
+      {lines.length > 0 && <Lines {...{ lines, label, startsAtTop, wrapped, searchText, matchLine }} />}
     </div>
   );
 }

@@ -14,7 +14,8 @@ import { visible } from './time.tsx';
 
 const kinds = Object.entries({ '': 'All', events: 'Events', output: 'Output', errors: 'Errors' });
 
-const searchNotice = 'Only the latest output is searched, not the beginning of a long one. Tasks has downloads of all of it.';
+const searchNotice =
+  'Only the latest output is searched, not the beginning of a long one. Tasks has downloads of all of it.';
 
 interface TimelineProps {
   feed: ActivityFeed;

@@ -24,7 +24,11 @@ interface TaskProps {
 }
 
 /** Loads the definition that the task was started with, which may not be the current one. */
-function TaskDefinition({ appId, row, children }: TaskProps & { children(definition: AppJson | PodJson): ComponentChildren }) {
+function TaskDefinition({
+  appId,
+  row,
+  children,
+}: TaskProps & { children(definition: AppJson | PodJson): ComponentChildren }) {
   const { value, error } = useResource(
     async (signal) => ({ definition: await readTaskDefinition(appId, row, signal) }),
     [row.id],

@@ -32,9 +32,7 @@ export async function serveAppRequests(settings: ConsoleSettings, query: URLSear
     [...new Set(query.get(parameter)?.split(',').filter(Boolean))].map((node) => readLog(node, component));
   const matching = (await Promise.all([...readLogs('nodes', 'load-balancer'), ...readLogs('consoles', 'console')]))
     .flat()
-    .filter(({ method, host, path, status, node }) =>
-      matches(`${method} ${host}${path} ${status} ${node}`),
-    )
+    .filter(({ method, host, path, status, node }) => matches(`${method} ${host}${path} ${status} ${node}`))
     .sort((a, b) => Date.parse(b.at) - Date.parse(a.at));
   const body: AppRequests = {
     requests: matching.slice(0, maxRequests),

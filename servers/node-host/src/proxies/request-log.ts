@@ -50,7 +50,8 @@ export function recordRequest(recorder: RequestRecorder, record: RequestRecord):
   else writeLine(recorder, record, status, status >= 500 ? record.reason : undefined);
   if (!task) return;
   if (status < 500) {
-    if (appHeaders && !exchange.isCutOff) recorder.failedRequests.addSuccess(task, status, () => formatRequest(exchange));
+    if (appHeaders && !exchange.isCutOff)
+      recorder.failedRequests.addSuccess(task, status, () => formatRequest(exchange));
     return;
   }
   // An app often fails because its client is gone, and nobody sees that response.

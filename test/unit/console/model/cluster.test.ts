@@ -101,7 +101,11 @@ function buildNode(name: string, state: ConsoleNode['state'], seen: 'running' | 
 }
 
 it('a partitioned console takes the services of running nodes for unknown, and not for down', () => {
-  const nodes = [buildNode('a', 'failed', 'down'), buildNode('b', 'partitioned', 'running'), buildNode('c', 'running', 'down')];
+  const nodes = [
+    buildNode('a', 'failed', 'down'),
+    buildNode('b', 'partitioned', 'running'),
+    buildNode('c', 'running', 'down'),
+  ];
   const reported = { ...cluster(undefined, {}), nodes };
   const shown = hideUnseenServices(reported, 'http://b:8300');
   expect(shown.nodes.map(({ services }) => services[0]?.state)).toEqual(['down', 'running', undefined]);
