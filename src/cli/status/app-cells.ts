@@ -3,8 +3,8 @@
 import { sanitizeForTerminal } from '#support/text/terminal-text';
 import type { Restarts } from '../../features/activity/restarts.ts';
 import { describeAge } from '../../features/activity/text.ts';
-import type { WorkloadState } from '../../features/app-state/judge.ts';
 import type { ListedTask } from '../../features/app-state/listing.ts';
+import type { WorkloadState } from '../../features/app-state/state.ts';
 import type { Style } from '../table/spec.ts';
 import type { AppRow } from './app-rows.ts';
 

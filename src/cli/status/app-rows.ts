@@ -6,9 +6,9 @@ import { findAppUrls, findBalancerUrls } from '../../cluster/access/app-urls.ts'
 import { locateTask } from '../../cluster/access/task-location.ts';
 import { partialActivity } from '../../features/activity/partial.ts';
 import { type Restarts, restartsOf } from '../../features/activity/restarts.ts';
-import type { WorkloadState } from '../../features/app-state/judge.ts';
 import { type ListedApp, type LocateTask, toListedApp } from '../../features/app-state/listing.ts';
 import { observeApps } from '../../features/app-state/observe.ts';
+import type { WorkloadState } from '../../features/app-state/state.ts';
 import { fetchIncidents } from '../../features/incidents/follow.ts';
 import type { Incident } from '../../features/incidents/types.ts';
 import type { Destination } from '../../features/targets/destination.ts';

@@ -3,9 +3,8 @@
 import { definitionOf } from '#protocols/marathon/workload';
 import { maskValues } from '#support/secrets/mask';
 import type { NodeReport, StatusDocument } from '../../cluster/status.ts';
-import type { WorkloadState } from '../../features/app-state/judge.ts';
 import type { ListedTask } from '../../features/app-state/listing.ts';
-import type { AppState } from '../../features/app-state/state.ts';
+import type { AppState, WorkloadState } from '../../features/app-state/state.ts';
 import { listMounts, type MountSource } from '../../features/definitions/mounts.ts';
 import type { AppVersion } from '../../features/versions/history.ts';
 import type { AppVolume } from '../../features/volumes/app-volumes.ts';

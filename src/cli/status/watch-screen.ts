@@ -1,5 +1,5 @@
 import measureTruncated from 'fast-string-truncated-width';
-import type { WorkloadState } from '../../features/app-state/judge.ts';
+import type { WorkloadState } from '../../features/app-state/state.ts';
 import type { Style } from '../table/spec.ts';
 import { formatTable } from '../terminal/table.ts';
 import { wrapLine } from '../terminal/wrap.ts';

@@ -1,5 +1,6 @@
 import { definitionOf, isPodStatus, listTasks, type Workload } from '#protocols/marathon/workload';
-import { judgeWorkload, type RuntimeState, type WorkloadContext } from '../../features/app-state/judge.ts';
+import { judgeWorkload, type WorkloadContext } from '../../features/app-state/judge.ts';
+import type { RuntimeState } from '../../features/app-state/state.ts';
 import { toAppState } from '../../features/app-state/state.ts';
 import { demandOfPod } from '../../features/diagnosis/capacity.ts';
 import type { Diagnosis } from '../../features/diagnosis/diagnose.ts';
@@ -33,6 +34,7 @@ export interface AppSummary {
   readonly deploying: boolean;
   /** It is false if the counts are only what Marathon has heard last. */
   readonly isCertain: boolean;
+  readonly unseenTaskIds: readonly string[];
 }
 
 export function summarizeWorkload(workload: Workload, context: WorkloadContext): AppSummary {
@@ -59,6 +61,7 @@ export function summarizeWorkload(workload: Workload, context: WorkloadContext):
     labels: definitionOf(workload).labels ?? {},
     deploying: state.deploymentIds.length > 0,
     isCertain: state.isCertain,
+    unseenTaskIds: state.unseenTaskIds,
   };
 }
 

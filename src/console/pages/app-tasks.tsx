@@ -172,8 +172,9 @@ function State({ id, row }: { id: string; row: TaskRow }) {
     row.state === 'TASK_RUNNING' &&
     row.healthy === undefined &&
     (apps.value.get(id)?.healthChecks?.length ?? 0) > 0;
-  const isUnchecked = workloads.value.some((each) => each.id === id && each.condition === 'checking');
-  if (isUnchecked && toneOf(row) === 'good') return <span class="condition checking">checking</span>;
+  const app = workloads.value.find((each) => each.id === id);
+  const doubt = app?.condition === 'checking' ? 'checking' : app?.unseenTaskIds.includes(row.id) && 'unknown';
+  if (doubt && toneOf(row) === 'good') return <span class={`condition ${doubt}`}>{doubt}</span>;
   const state = isRetry ? 'trying again' : stateOf(row) + (isPending ? ', not healthy yet' : '');
   return (
     <span class={`condition ${isRetry || isPending ? 'waiting' : toneOf(row)}`} title={state}>

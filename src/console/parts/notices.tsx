@@ -1,7 +1,7 @@
 import { signal } from '@preact/signals';
 import { messageOf } from '#support/errors';
 import { changeWarnings, RequestError } from '../data/requests.ts';
-import { cluster, deployments } from '../data/store.ts';
+import { deployments } from '../data/store.ts';
 import { describeFields } from '../model/definitions.ts';
 import { describeLock } from '../model/deployments.ts';
 import { ActionButton } from './action-button.tsx';
@@ -69,15 +69,6 @@ export async function performAction(
 
 function describeFailure(error: unknown): string {
   return (error instanceof RequestError && describeFields(error.fields)) || messageOf(error);
-}
-
-/** Like `performAction`, for a button without a dialog. Other people use a target, so its change is confirmed first. */
-export async function performAfterClick(
-  question: string,
-  ...action: Parameters<typeof performAction>
-): Promise<boolean> {
-  const target = cluster.peek()?.target;
-  return (target === undefined || confirm(`${question} on ${target}?`)) && performAction(...action);
 }
 
 export function Notices() {

@@ -10,7 +10,7 @@ import { formatState } from '../model/format.ts';
 import { formatRoute, type TaskView, taskViews } from '../model/routes.ts';
 import type { TaskRow } from '../model/tasks.ts';
 import { ActionButton } from '../parts/action-button.tsx';
-import { performAfterClick } from '../parts/notices.tsx';
+import { performChange } from '../parts/change.tsx';
 import { onDemand } from '../parts/on-demand.tsx';
 import { Tabs } from '../parts/tabs.tsx';
 import { Details, Environment } from './details.tsx';
@@ -60,9 +60,11 @@ export function TaskPanel({ appId, row, starts, view, app }: TaskPanelProps) {
             class="button small"
             title="Ends the task, and starts another one in its place"
             onClick={() =>
-              performAfterClick(`Restart ${row.name}`, `${row.name} is being restarted`, (force) =>
-                killTask(appId, row.id, force),
-              )
+              performChange(`${row.name} is being restarted`, {
+                question: `Restart ${row.name}?`,
+                action: 'Restart',
+                send: (force) => killTask(appId, row.id, force),
+              })
             }
           >
             Restart this task

@@ -7,47 +7,7 @@ import { type FindTaskNode, type TaskNode, usesResources } from '../diagnosis/lo
 import { isCleanExit } from '../diagnosis/task-end.ts';
 import type { Incident } from '../incidents/types.ts';
 import { countInstances, type InstanceCounts, listDeploymentIds, listUnhealthyTaskIds } from './counts.ts';
-import { chooseState, type Verdict } from './state.ts';
-
-/** How the tasks are doing. During an upgrade, a problem of the new tasks counts although the old ones serve. */
-export type RuntimeState =
-  | 'running'
-  | 'stopped'
-  | 'starting'
-  | 'crashing'
-  | 'unhealthy'
-  /** The tasks exit with 0, and are started again. */
-  | 'finished'
-  /** The tasks fail while a snapshot has stopped the apps that they need. */
-  | 'interrupted'
-  /** The deployment has to start or stop other apps first. */
-  | 'held'
-  /** No node offers what an instance needs. */
-  | 'unplaced'
-  /** An instance is on a node that is down, which Marathon hasn't noticed yet. */
-  | 'lost';
-
-/** How the last change went. Old instances still serve if it is `failing` or `cancelled`. */
-type RolloutState = 'done' | 'deploying' | 'failing' | 'cancelled';
-
-export interface WorkloadState extends Verdict {
-  workload: Workload;
-  runtime: RuntimeState;
-  rollout: RolloutState;
-  /** The instances on a node that is down don't count, although Marathon may still list them. */
-  counts: InstanceCounts;
-  /** It is false if a task can't report, so that the counts are only what Marathon has heard last. */
-  isCertain: boolean;
-  /** The tasks of which Marathon only has an earlier report. */
-  unseenTaskIds: string[];
-  diagnosis: Diagnosis | undefined;
-  /** The incidents of the present version, oldest first. */
-  incidents: Incident[];
-  hasHealthChecks: boolean;
-  unhealthyTaskIds: string[];
-  /** The deployments that include the workload, whoever has started them. */
-  deploymentIds: string[];
-}
+import { chooseState, type RolloutState, type RuntimeState, type Verdict, type WorkloadState } from './state.ts';
 
 export interface WorkloadContext {
   diagnosis?: Diagnosis | undefined;

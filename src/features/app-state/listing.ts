@@ -3,7 +3,7 @@
 import type { PodContainerStatus, PodInstanceStatus } from '#protocols/marathon/pods';
 import { definitionOf, isPodStatus, listTasks, readContainerHealth } from '#protocols/marathon/workload';
 import type { Diagnosis } from '../diagnosis/diagnose.ts';
-import type { WorkloadState } from './judge.ts';
+import type { WorkloadState } from './state.ts';
 
 /** An entry of `apps --json`. */
 export interface ListedApp {

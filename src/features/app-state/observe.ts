@@ -26,7 +26,8 @@ import type { FindTaskNode } from '../diagnosis/lost-nodes.ts';
 import type { PodVersionCache } from '../diagnosis/pod-versions.ts';
 import type { Incident } from '../incidents/types.ts';
 import { diagnoseWorkloads } from './diagnose.ts';
-import { judgeWorkload, type WorkloadState } from './judge.ts';
+import { judgeWorkload } from './judge.ts';
+import type { WorkloadState } from './state.ts';
 
 /** What an observation needs of a `Destination`. */
 export interface AppSource extends EvidenceSource {

@@ -7,7 +7,7 @@ import { hasOutlastedCrash, taskBefore } from '../diagnosis/past-ends.ts';
 import { describeWithoutCounts } from '../diagnosis/text.ts';
 import { impairsApp, isProblem } from '../incidents/state.ts';
 import type { Incident } from '../incidents/types.ts';
-import type { RuntimeState, WorkloadState } from './judge.ts';
+import type { InstanceCounts } from './counts.ts';
 
 /** The states, those that need attention most first. The manual explains them. */
 export const appStates = [
@@ -31,6 +31,46 @@ export interface Verdict {
   state: AppState;
   /** The reason for the state, in one line. */
   detail?: string | undefined;
+}
+
+/** How the tasks are doing. During an upgrade, a problem of the new tasks counts although the old ones serve. */
+export type RuntimeState =
+  | 'running'
+  | 'stopped'
+  | 'starting'
+  | 'crashing'
+  | 'unhealthy'
+  /** The tasks exit with 0, and are started again. */
+  | 'finished'
+  /** The tasks fail while a snapshot has stopped the apps that they need. */
+  | 'interrupted'
+  /** The deployment has to start or stop other apps first. */
+  | 'held'
+  /** No node offers what an instance needs. */
+  | 'unplaced'
+  /** An instance is on a node that is down, which Marathon hasn't noticed yet. */
+  | 'lost';
+
+/** How the last change went. Old instances still serve if it is `failing` or `cancelled`. */
+export type RolloutState = 'done' | 'deploying' | 'failing' | 'cancelled';
+
+export interface WorkloadState extends Verdict {
+  workload: Workload;
+  runtime: RuntimeState;
+  rollout: RolloutState;
+  /** The instances on a node that is down don't count, although Marathon may still list them. */
+  counts: InstanceCounts;
+  /** It is false if a task can't report, so that the counts are only what Marathon has heard last. */
+  isCertain: boolean;
+  /** The tasks of which Marathon only has an earlier report. */
+  unseenTaskIds: string[];
+  diagnosis: Diagnosis | undefined;
+  /** The incidents of the present version, oldest first. */
+  incidents: Incident[];
+  hasHealthChecks: boolean;
+  unhealthyTaskIds: string[];
+  /** The deployments that include the workload, whoever has started them. */
+  deploymentIds: string[];
 }
 
 export function toAppState(runtime: RuntimeState): AppState {
@@ -68,7 +108,7 @@ function describeDiagnosis(diagnosis: Diagnosis, incidents: readonly Incident[])
 }
 
 /** Whether an incident still concerns an app that runs and has no diagnosis. */
-export function isUnrecovered(incident: Incident, workload: Workload, now: number): boolean {
+function isUnrecovered(incident: Incident, workload: Workload, now: number): boolean {
   if (!impairsApp(incident) || incident.kind === 'unhealthy') return false;
   if (incident.kind !== 'ended') return true;
   // An app may pass its health checks between its crashes. One crash isn't such a loop.

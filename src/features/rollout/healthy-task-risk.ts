@@ -30,8 +30,8 @@ export type HealthyTaskRisk =
   | 'waitingInstancesCounted'
   | 'waitingInstancesKept';
 
-/** The event that may stop the tasks: this change, the rollback that may follow it, or a change that the user may make. */
-export type RiskOccasion = 'change' | 'rollback' | 'laterChange' | 'scaling';
+/** The event that may stop the tasks: this change, or the rollback that may follow it. */
+export type RiskOccasion = 'change' | 'rollback' | 'scaling';
 
 /** Returns undefined if the old tasks are safe. */
 export function decideHealthyTaskRisk(upgrade: Upgrade): HealthyTaskRisk | undefined {
@@ -68,7 +68,6 @@ const occasionTexts: Record<RiskOccasion, string> = {
   change: ', as this replaces an unfinished upgrade',
   rollback: ' if this upgrade fails and is rolled back',
   scaling: ', as this scales the app while instances wait',
-  laterChange: ' if you undo or replace this unfinished upgrade',
 };
 
 const riskTexts: Record<HealthyTaskRisk, readonly string[]> = {

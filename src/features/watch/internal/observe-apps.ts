@@ -3,8 +3,8 @@
 import { findAppUrl } from '#protocols/marathon/app-url';
 import { isPodStatus, type Workload } from '#protocols/marathon/workload';
 import { findLocalhostAddress } from '../../../cluster/access/localhost-address.ts';
-import type { WorkloadState } from '../../app-state/judge.ts';
 import { observeApps } from '../../app-state/observe.ts';
+import type { WorkloadState } from '../../app-state/state.ts';
 import type { Destination } from '../../targets/destination.ts';
 import type { ObservedNodes } from './observe-nodes.ts';
 

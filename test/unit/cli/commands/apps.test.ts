@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { formatAppsTable } from '../../../../src/cli/commands/apps.ts';
 import { createStyle } from '../../../../src/cli/terminal/style.ts';
-import type { WorkloadState } from '../../../../src/features/app-state/judge.ts';
 import type { ListedTask } from '../../../../src/features/app-state/listing.ts';
+import type { WorkloadState } from '../../../../src/features/app-state/state.ts';
 
 const createState = (running: number, desired: number, hasHealthChecks: boolean, unseenTaskIds: string[] = []) =>
   ({

@@ -20,6 +20,7 @@ function workload(id: string, changes: Partial<AppSummary> = {}): AppSummary {
     labels: {},
     deploying: false,
     isCertain: true,
+    unseenTaskIds: [],
     ...changes,
   };
 }
