@@ -70,6 +70,47 @@ describe.skipIf(noBrowser)('rollbacks in the console', () => {
     await page.getByRole('button', { name: 'Start', exact: true }).waitFor();
   });
 
+  it('shows no password in versions, events and znodes, and rolls back to the real ones', async () => {
+    const define = (password: string) => ({
+      ...resources,
+      instances: 0,
+      cmd: `serve --password ${password}`,
+      env: { DB_PASSWORD: password },
+      healthChecks: [{ protocol: 'HTTP', path: `/?token=${password}` }],
+    });
+    await send('PUT', 'apps/private', define('hunter'));
+    const page = await visit('/private');
+    await page.getByRole('button', { name: 'Roll back', disabled: true }).waitFor();
+    const expectMasked = async (scope: Locator) => {
+      await scope.getByText('--password (removed)').first().waitFor();
+      expect(await page.locator('body').textContent()).not.toMatch(/hunter|swordfish/);
+    };
+    const open = (path: string) => page.goto(`${url}/#/${path}`);
+
+    await open('events');
+    await send('PUT', 'apps/private', define('swordfish'));
+    await page.getByText('api_post_event').first().click();
+    await expectMasked(page.locator('details[open]'));
+
+    const listLeaves = async (path: string): Promise<string[]> => {
+      const { children } = (await (await fetch(`${url}/api/zookeeper?path=${path}`)).json()) as { children: string[] };
+      return children.length === 0
+        ? [path]
+        : (await Promise.all(children.map((each) => listLeaves(`${path}/${each}`)))).flat();
+    };
+    const znode = (await listLeaves('/marathon')).find((path) => path.includes('private'))!;
+    await open(`zookeeper/${encodeURIComponent(znode)}`);
+    await expectMasked(page.getByRole('region', { name: 'Data' }));
+
+    await open('apps/%2Fprivate/versions');
+    await expectMasked(page.locator('.comparison'));
+    await page.getByRole('button', { name: 'Restore version…' }).click();
+    await expectMasked(page.getByRole('dialog'));
+    await page.getByRole('dialog').getByRole('button', { name: 'Restore' }).click();
+    const readApp = async () => (await fetch(`${marathon}/v2/apps/private`)).json();
+    await expect.poll(readApp).toMatchObject({ app: define('hunter') });
+  });
+
   it("shows the server's warnings about a rollback", async () => {
     for (const mem of [32, 64]) await send('PUT', 'apps/warned', { ...sleeper, mem, instances: 0 });
     const page = await visit('/warned');

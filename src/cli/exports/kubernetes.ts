@@ -1,7 +1,7 @@
 import { mkdir } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { normalizeId } from '#protocols/marathon/definition/path-id';
-import { maskValues } from '#support/secrets/mask';
+import { maskSecrets } from '#support/secrets/mask';
 import type { Json } from '#support/values/map-strings';
 import { toDefinitions } from '../../features/definitions/definition.ts';
 import { listMaskedValues } from '../../features/definitions/masked-values.ts';
@@ -76,7 +76,7 @@ async function fetchRunningApps(context: Context<'generate'>, ids: readonly stri
       const definition = extractDefinitions((pod ?? (await marathon.app(id))) as unknown as Json);
       const shellValues = listMaskedValues(definition);
       if (shellValues.length > 0) context.progress.warn(`${id}: fields with values from your shell are masked`);
-      return toDefinitions(name, maskValues(definition, shellValues));
+      return toDefinitions(name, maskSecrets(definition, { known: shellValues, onlyKnown: true }));
     }),
   );
 }

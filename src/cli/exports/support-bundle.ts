@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { messageOf } from '#support/errors';
 import { httpCall } from '#support/http/client';
 import { packageRoot } from '#support/package/package-root';
-import { redactAll } from '#support/secrets/mask';
+import { maskSecrets } from '#support/secrets/mask';
+import { removedMarker } from '#support/secrets/uri-credentials';
 import { openCluster } from '../../cluster/context.ts';
 import { storedValues } from '../../cluster/data/secret-store.ts';
 import { runChecks } from '../../cluster/doctor/doctor.ts';
@@ -63,13 +64,18 @@ export async function collectBundle(context: CommandContext, name: string): Prom
       context.progress.warn(`The bundle may show secrets, since not all of them can be read: ${messageOf(error)}`),
     ),
   ]);
-  const contents = files.map(({ content }) => content);
+  // A list of texts would be read as the arguments of a command.
+  const contents = files.map(({ content }) => ({ content }));
   const shellValues = [...listShellValues(record?.config.variables, context.env), ...findMaskedValues(contents)];
-  const redacted = redactAll(contents, [...secrets, ...shellValues]).map(({ content, removed }, i): BundleFile => {
+  const masked = maskSecrets(contents, { known: [...secrets, ...shellValues] }).map(({ content }, i): BundleFile => {
     const text = typeof content === 'string' ? content : jsonText(content, 2);
-    return { name: files[i]!.name, content: `${text}\n`, removed };
+    return { name: files[i]!.name, content: `${text}\n`, removed: countRemovedValues(text) };
   });
-  return redacted.sort((a, b) => (a.name < b.name ? -1 : 1));
+  return masked.sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+function countRemovedValues(text: string): number {
+  return text.split(removedMarker).length - 1;
 }
 
 /** Takes the apps' output from a test report, whose redaction also knows pods and the apps that tests have removed. */
@@ -79,7 +85,7 @@ export async function collectAppOutput(context: CommandContext, clusterName: str
     const cluster = await openCluster(toClusterContext(context), clusterName, { allowsIncompatibleNodes: true });
     const { files } = await collectReport({ ...cluster, env: context.env, group: '/', isOwn: () => true, calls: [] });
     const content = files[name] ?? '';
-    return { name, content, removed: content.split('(removed)').length - 1 };
+    return { name, content, removed: countRemovedValues(content) };
   } catch (error) {
     return { name, content: `the output can't be read: ${messageOf(error)}\n`, removed: 0 };
   }

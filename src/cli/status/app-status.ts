@@ -1,7 +1,7 @@
 // Joins what `apps`, `history`, `status` and the agents know about one app or pod. Everything in this file is pure.
 
 import { definitionOf } from '#protocols/marathon/workload';
-import { maskValues } from '#support/secrets/mask';
+import { maskSecrets } from '#support/secrets/mask';
 import type { NodeReport, StatusDocument } from '../../cluster/status.ts';
 import type { WorkloadState } from '../../features/app-state/judge.ts';
 import type { ListedTask } from '../../features/app-state/listing.ts';
@@ -62,7 +62,10 @@ export function summarizeAppStatus(inputs: AppStatusInputs, now: number): AppSta
     tasksHealthy: Math.min(listed.tasksHealthy, tasks.filter(({ healthy }) => healthy).length),
     tasks,
     ...commits,
-    ...maskValues({ ...(image && { image }), mounts: listMounts({ ...definitionOf(row.state.workload) }) }, secrets),
+    ...maskSecrets(
+      { ...(image && { image }), mounts: listMounts({ ...definitionOf(row.state.workload) }) },
+      { known: secrets, onlyKnown: true },
+    ),
     volumes,
     unknown: listUnknowns(inputs),
   };

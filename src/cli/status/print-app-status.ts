@@ -7,7 +7,7 @@ import { DevclusterError } from '#support/errors';
 import { fallBackTo } from '#support/ignored-errors';
 import { fetchDeployedDefinitions } from '../../clients/workloads.ts';
 import { inspectCluster } from '../../cluster/status.ts';
-import { listSecretsOf } from '../../features/diagnosis/masking.ts';
+import { listTextsFromShell } from '../../features/definitions/masked-values.ts';
 import type { ClusterDestination } from '../../features/targets/destination.ts';
 import { assertAppExists } from '../../features/tasks/app-tasks.ts';
 import { workloadKinds } from '../../features/tasks/resolve-id.ts';
@@ -61,11 +61,10 @@ async function fetchAppStatus(
 ): Promise<AppStatus> {
   const { plan, record, runtime } = destination.cluster;
   const query = { withTasks: true, podVersions: new Map(), isSelected: (each: string) => each === id };
-  const [{ rows, incidentSearch }, cluster, version, storedSecrets = []] = await Promise.all([
+  const [{ rows, incidentSearch }, cluster, version] = await Promise.all([
     fetchAppRows(context.progress, destination, query),
     inspectCluster(record, runtime),
     fetchCurrentVersion(context, destination, id).catch(fallBackTo(undefined)),
-    destination.listSecretValues?.(),
   ]);
   const row = rows[0] ?? (await rejectId(destination, id));
   const findNodeOf = (taskId: string) => row.document.tasks.find((task) => task.id === taskId)?.node;
@@ -74,7 +73,7 @@ async function fetchAppStatus(
   );
   const nodes = cluster.nodes.filter((node) => !findAgentProblem(node)).map(({ name }) => name);
   const volumes = await measureAppVolumes({ plan, runtime }, listed, { nodes, signal: context.signal });
-  const secrets = listSecretsOf(definitionOf(row.state.workload), storedSecrets);
+  const secrets = listTextsFromShell(definitionOf(row.state.workload));
   return summarizeAppStatus({ row, incidentSearch, cluster, version, volumes, secrets }, Date.now());
 }
 

@@ -10,15 +10,22 @@ export interface LoggedEvent {
 }
 
 const maxEvents = 2000;
+/** Events come in bursts of thousands, so the views are rendered at most once in this time. */
+const burstMs = 200;
 
 /** The newest events, oldest first. */
 export const events = signal<readonly LoggedEvent[]>([]);
 let lastEventNumber = 0;
+/** The events that have arrived since `events` last changed. */
+let pending: LoggedEvent[] = [];
 
 export function logEvent(source: LoggedEvent['source'], type: string, event: unknown): void {
   lastEventNumber += 1;
-  events.value = [
-    ...events.peek().slice(1 - maxEvents),
-    { number: lastEventNumber, at: Date.now(), source, type, event },
-  ];
+  if (pending.length === 0) setTimeout(publishPending, burstMs);
+  pending.push({ number: lastEventNumber, at: Date.now(), source, type, event });
+}
+
+function publishPending(): void {
+  events.value = [...events.peek(), ...pending].slice(-maxEvents);
+  pending = [];
 }

@@ -1,5 +1,6 @@
-import { useState } from 'preact/hooks';
+import { useMemo, useState } from 'preact/hooks';
 import type { MarathonEvent } from '#protocols/marathon/types';
+import { maskDefinitions } from '../../features/definitions/masked-values.ts';
 import { describeEvent } from '../../features/rollout/event-text.ts';
 import { events, type LoggedEvent } from '../data/event-log.ts';
 import { query, setQuery } from '../data/router.ts';
@@ -7,6 +8,7 @@ import { formatTime } from '../model/format.ts';
 import { SearchField } from '../parts/search-field.tsx';
 
 const maxRows = 500;
+const searchTexts = new WeakMap<LoggedEvent, string>();
 
 /** The live events of Marathon and Mesos. */
 export function EventsView() {
@@ -15,7 +17,7 @@ export function EventsView() {
   const all = pausedEvents ?? events.value;
   const needle = searchText.trim().toLowerCase();
   const matching = all
-    .filter((each) => needle === '' || `${each.type} ${JSON.stringify(each.event)}`.toLowerCase().includes(needle))
+    .filter((each) => needle === '' || toSearchText(each).includes(needle))
     .slice(-maxRows)
     .reverse();
   return (
@@ -34,17 +36,33 @@ export function EventsView() {
       <section class="panel events" aria-label="Events, the newest first">
         {matching.length === 0 && <p class="empty">{needle ? 'No event matches.' : 'Nothing has happened yet.'}</p>}
         {matching.map((each) => (
-          <details key={each.number}>
-            <summary>
-              <time class="soft">{formatTime(each.at)}</time>
-              <span class="badge">{each.source}</span>
-              <strong>{each.type}</strong>
-              <span class="soft">{each.source === 'marathon' && describeEvent(each.event as MarathonEvent)}</span>
-            </summary>
-            <pre>{JSON.stringify(each.event, null, 2)}</pre>
-          </details>
+          <EventRow key={each.number} logged={each} />
         ))}
       </section>
     </>
   );
+}
+
+function toSearchText(logged: LoggedEvent): string {
+  if (!searchTexts.has(logged)) searchTexts.set(logged, `${logged.type} ${JSON.stringify(logged.event)}`.toLowerCase());
+  return searchTexts.get(logged)!;
+}
+
+/** A row is rendered once. Its event may have all definitions of the cluster, so it is only formatted when it is opened. */
+function EventRow({ logged }: { logged: LoggedEvent }) {
+  const [isOpen, setOpen] = useState(false);
+  return useMemo(() => {
+    const { at, source, type, event } = logged;
+    return (
+      <details onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
+        <summary>
+          <time class="soft">{formatTime(at)}</time>
+          <span class="badge">{source}</span>
+          <strong>{type}</strong>
+          <span class="soft">{source === 'marathon' && describeEvent(event as MarathonEvent)}</span>
+        </summary>
+        {isOpen && <pre>{JSON.stringify(maskDefinitions(event), null, 2)}</pre>}
+      </details>
+    );
+  }, [logged, isOpen]);
 }

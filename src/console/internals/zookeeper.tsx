@@ -1,5 +1,6 @@
 import { valueOr } from '#support/errors';
 import { formatByteSize } from '#support/text/byte-size';
+import { maskDefinitions } from '../../features/definitions/masked-values.ts';
 import { getJson } from '../data/requests.ts';
 import { formatDate } from '../model/format.ts';
 import { formatRoute } from '../model/routes.ts';
@@ -73,7 +74,8 @@ export function ZooKeeperView({ path }: { path: string }) {
 }
 
 function textOf({ data, size }: Znode): string {
-  if ('base64' in data) return data.base64;
+  if ('base64' in data) return 'Binary data isn’t shown, since secrets in it can’t be masked.';
   if (size === 0) return 'Nothing.';
-  return valueOr(() => JSON.stringify(JSON.parse(data.text), null, 2), data.text);
+  const document: unknown = valueOr(() => JSON.parse(data.text), undefined);
+  return document === undefined ? maskDefinitions(data.text) : JSON.stringify(maskDefinitions(document), null, 2);
 }

@@ -2,11 +2,9 @@
 
 import type { PodJson } from '#protocols/marathon/pods';
 import type { AppInfo } from '#protocols/marathon/types';
-import { maskValues } from '#support/secrets/mask';
-import { hideUriCredentials } from '#support/secrets/uri-credentials';
 import { commitOf, hasSameSource, shortCommit, splitGitVersion } from '../../features/builds/code-version.ts';
 import { readInstanceCount } from '../../features/definitions/definition.ts';
-import { listMaskedValues } from '../../features/definitions/masked-values.ts';
+import { maskDefinitions } from '../../features/definitions/masked-values.ts';
 import { isOwnLabel, ownLabelPrefix } from '../../features/versions/difference-text.ts';
 import { compareApp, type Difference } from '../../features/versions/differences.ts';
 import {
@@ -71,11 +69,9 @@ function compareCommits(current: StoredVersion, target: StoredVersion): string {
 
 /** Formats two definitions for a comparison, which hides what the list of their differences hides. */
 export function formatForComparison(current: StoredVersion, target: StoredVersion): { before: string; after: string } {
-  const maskedValues = [current, target].flatMap(listMaskedValues);
-  const format = (definition: StoredVersion) => {
+  const [before, after] = maskDefinitions([current, target]).map((definition) => {
     const labels = Object.entries(definition.labels ?? {}).filter(([name]) => !name.startsWith(ownLabelPrefix));
-    const masked = maskValues({ ...definition, labels: Object.fromEntries(labels) }, maskedValues);
-    return hideUriCredentials(formatDefinition(masked));
-  };
-  return { before: format(current), after: format(target) };
+    return formatDefinition({ ...definition, labels: Object.fromEntries(labels) });
+  });
+  return { before: before!, after: after! };
 }

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import type { AppInfo, EnvValue, Task } from '#protocols/marathon/types';
-import { redactNamedValue } from '#support/secrets/mask';
-import { redactCheck } from '../../features/diagnosis/check-secrets.ts';
+import { maskSecrets } from '#support/secrets/mask';
+import { maskCheck } from '../../features/definitions/masked-values.ts';
 import { findNodeName } from '../data/addresses.ts';
 import { formatDate, formatState } from '../model/format.ts';
 import type { TaskRow } from '../model/tasks.ts';
@@ -38,7 +38,7 @@ export function Environment({ env, task }: { env: Readonly<Record<string, EnvVal
 function Value({ name, value }: { name: string; value: EnvValue }) {
   const [isRevealed, setRevealed] = useState(false);
   if (typeof value !== 'string') return <>the secret {value.secret}</>;
-  if (isRevealed || redactNamedValue(name, value) === value) return <Breakable>{value}</Breakable>;
+  if (isRevealed || maskSecrets({ name, value }).value === value) return <Breakable>{value}</Breakable>;
   return (
     <button type="button" class="link" onClick={() => setRevealed(true)}>
       Show<span class="unseen"> {name}</span>
@@ -71,7 +71,7 @@ export function Details({ row, task, app }: { row: TaskRow; task: Task | undefin
         return (
           <section key={JSON.stringify(check)}>
             <h3>
-              Health check: {check.protocol} {app && redactCheck(check.command?.value ?? check.path ?? '', app)}
+              Health check: {check.protocol} {app && maskCheck(check.command?.value ?? check.path ?? '', app)}
             </h3>
             <p class={classOfHealth(result)}>
               {result?.alive ? 'healthy' : (result?.lastFailureCause ?? 'Not checked yet.')}

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { sleep } from '#support/async/retry';
 import { DevclusterError, messageOf } from '#support/errors';
 import { signalPid } from '#support/processes/process';
-import { maskValues } from '#support/secrets/mask';
+import { maskSecrets } from '#support/secrets/mask';
 import { runStep } from '#support/steps/run-steps';
 import { quoteBuildLog } from '#support/text/error-line';
 import { sanitizeForTerminal } from '#support/text/terminal-text';
@@ -145,9 +145,14 @@ function createCommandError(
 ): DevclusterError {
   const { command, folder, maskedValues = [] } = options;
   const toLines = (text: string) => text.split('\n').filter((line) => line.trim() !== '');
-  const lines = toLines(maskValues(log, maskedValues).slice(-maxLogLength)).slice(-shownLines);
+  const lines = toLines(maskSecrets(log, { known: maskedValues, onlyKnown: true }).slice(-maxLogLength)).slice(
+    -shownLines,
+  );
   // The limit may have cut the head's last line within a masked value.
-  const headLines = toLines(maskValues(head, maskedValues)).slice(0, head.length < maxHeadLength ? undefined : -1);
+  const headLines = toLines(maskSecrets(head, { known: maskedValues, onlyKnown: true })).slice(
+    0,
+    head.length < maxHeadLength ? undefined : -1,
+  );
   const quoted = quoteBuildLog(headLines, lines);
   const message = `\`${command}\` ${failure}${quoted && `. ${quoted}`}`;
   return new DevclusterError('deployment', 'REPOSITORY_COMMAND_FAILED', message, {

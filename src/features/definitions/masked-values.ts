@@ -3,7 +3,7 @@
 
 import { sourceLabels } from '#protocols/marathon/source-labels';
 import { valueOr } from '#support/errors';
-import { containsValue, listLongLines } from '#support/secrets/mask';
+import { containsValue, listLongLines, maskSecrets } from '#support/secrets/mask';
 import { isObject } from '#support/values/is-object';
 import { listStrings } from '#support/values/list-strings';
 import { valueAt } from '#support/values/value-at';
@@ -71,4 +71,19 @@ export function findMaskedValues(document: unknown): string[] {
     ? { labels: Object.fromEntries(labels.map((label) => [label?.key, label?.value])) }
     : document;
   return [...listMaskedValues(owner), ...Object.values(document).flatMap(findMaskedValues)];
+}
+
+/**
+ * Masks a definition, or a document with definitions such as an event, for showing it: the fields that have values from
+ * a shell, and all that looks like a secret. The result must never be sent to Marathon.
+ */
+export function maskDefinitions<T>(document: T): T {
+  return maskSecrets(maskSecrets(document, { known: findMaskedValues(document), onlyKnown: true }), {
+    context: document,
+  });
+}
+
+/** Masks a check's command or path. */
+export function maskCheck<T extends string | readonly string[]>(content: T, definition: object): T {
+  return maskSecrets(content, { known: listTextsFromShell(definition), context: definition });
 }

@@ -4,8 +4,8 @@ import { noteMarkers } from '#protocols/devcluster/markers';
 import type { PodHealthCheck } from '#protocols/marathon/pods';
 import type { AppHealthCheck } from '#protocols/marathon/types';
 import type { TaskProbe } from '#protocols/mesos/task-inspection';
+import { maskCheck } from '../definitions/masked-values.ts';
 import type { WorkloadFields } from '../definitions/shape.ts';
-import { redactCheck } from './check-secrets.ts';
 
 /** Why a health check or readiness check fails. */
 export type CheckFailure =
@@ -94,13 +94,13 @@ function formatResult(failure: CheckFailure): string {
 
 /** Quotes an app's health check without its secrets. */
 export function describeCheck({ command, protocol, path = '/' }: AppHealthCheck, app: WorkloadFields): string {
-  if (command) return `\`${redactCheck(command.value, app)}\``;
-  return protocol.includes('HTTP') ? `GET ${redactCheck(path, app)}` : protocol;
+  if (command) return `\`${maskCheck(command.value, app)}\``;
+  return protocol.includes('HTTP') ? `GET ${maskCheck(path, app)}` : protocol;
 }
 
 /** Quotes the health check of a pod's container without its secrets. */
 export function describePodCheck({ http, exec }: PodHealthCheck, pod: WorkloadFields): string {
-  if (!exec) return http ? `GET ${redactCheck(http.path ?? '/', pod)}` : 'TCP';
+  if (!exec) return http ? `GET ${maskCheck(http.path ?? '/', pod)}` : 'TCP';
   const { command } = exec;
-  return `\`${'shell' in command ? redactCheck(command.shell, pod) : redactCheck(command.argv, pod).join(' ')}\``;
+  return `\`${'shell' in command ? maskCheck(command.shell, pod) : maskCheck(command.argv, pod).join(' ')}\``;
 }

@@ -12,7 +12,7 @@ import { type AbsentNodes, type Evidence, gather } from './evidence.ts';
 import { fetchEndOutput } from './internal/failure-output.ts';
 import { findPodCause } from './internal/pod-cause.ts';
 import { diagnoseLostNode } from './lost-nodes.ts';
-import { listSecretsOf } from './masking.ts';
+import { listQuotedSecrets, listQuotedTexts } from './masking.ts';
 import type { Observation } from './observation.ts';
 import { countConsecutiveCrashes, type FindPastEnd, startsOf } from './past-ends.ts';
 import { addStalledUpgrade } from './stalled-upgrades.ts';
@@ -73,7 +73,8 @@ export async function diagnoseApps(
   const masked = all.map((each) =>
     maskMessages(
       each,
-      listSecretsOf(
+      listQuotedSecrets(
+        listQuotedTexts(each),
         definitions.find(({ id }) => id === each.app),
         secrets,
       ),

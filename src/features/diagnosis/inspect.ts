@@ -1,6 +1,7 @@
 // Adds to diagnoses what the cluster can see of the failing tasks. No verdict depends on anything in this file.
 
 import { definitionOf, isPodStatus, listTasks, type Workload } from '#protocols/marathon/workload';
+import { maskSecrets } from '#support/secrets/mask';
 import { omitUndefined } from '#support/values/omit-undefined';
 import { awaitLaunch, type Cause, hasOldTasks, type MarathonResponses } from './cause.ts';
 import { type Diagnosis, diagnoseApps } from './diagnose.ts';
@@ -11,7 +12,7 @@ import { readCheckStatus, wasKilledByCheck } from './internal/rules/checks.ts';
 import { applyRules } from './internal/rules/index.ts';
 import type { Situation } from './internal/rules/types.ts';
 import { findStuckPodCause, findStuckTask, listStuckContainers, withoutOldTasks } from './internal/stuck-tasks.ts';
-import { listSecretsOf, maskObservations, removeSecrets } from './masking.ts';
+import { listQuotedSecrets, listQuotedTexts, listSecretsOf, removeSecrets } from './masking.ts';
 import type { Observation } from './observation.ts';
 import { listCurrentRefusals } from './refusals.ts';
 import { describeTask, type TaskProfile } from './task-profile.ts';
@@ -163,7 +164,12 @@ export async function observeTask(situation: Situation, task: TaskProfile, evide
     projectApps: await gatherProjectApps(evidence, lookups),
     nameserverChange,
   };
-  return maskObservations(applyRules({ ...situation, ...gathered }), secrets);
+  const failure = 'reason' in cause ? cause.reason : {};
+  const { program, backgroundProcesses } = gathered.seen;
+  const quoted = [listQuotedTexts(failure), lookups.map(({ name }) => name), program, backgroundProcesses];
+  const options = { known: listQuotedSecrets(quoted, definitionOf(workload), storedSecrets), onlyKnown: true };
+  const observations = applyRules({ ...situation, ...gathered });
+  return observations.map(({ rule, fact, remedy }) => ({ rule, ...maskSecrets({ fact, remedy }, options) }));
 }
 
 /** Chooses the tasks that show the problem best. One that has only just started shows nothing yet. */

@@ -3,7 +3,7 @@
 import { type RefusedConnection, type SuspectTask, unresolvedPort } from '#protocols/devcluster/refused-connections';
 import { hostnameOf } from '#protocols/marathon/definition/path-id';
 import { definitionOf, isPodStatus, listInstances, type Workload } from '#protocols/marathon/workload';
-import { listAddressSpellings, maskValues } from '#support/secrets/mask';
+import { maskSecrets } from '#support/secrets/mask';
 import { groupBy, uniqueBy } from '#support/values/group-by';
 import { listSecretsOf } from './masking.ts';
 import { isHostIn } from './name-mentions.ts';
@@ -106,7 +106,7 @@ function mergeGroup(group: readonly Refusal[]): Refusal {
 function maskHost(refusal: Refusal, { workloads, secrets }: RefusalContext): Refusal {
   const definitions = workloads.filter(({ id }) => refusal.tasks.some(({ app }) => app === id)).map(definitionOf);
   const values = [undefined, ...definitions].flatMap((definition) => listSecretsOf(definition, secrets));
-  return { ...refusal, host: maskValues(refusal.host, listAddressSpellings(values)) };
+  return { ...refusal, host: maskSecrets(refusal.host, { known: values, onlyKnown: true }) };
 }
 
 function isCurrentTask({ id, app, isJob, startedAt }: SuspectTask, workload: Workload | undefined): boolean {

@@ -5,13 +5,13 @@ import { incidentWindowMs } from '#protocols/devcluster/failed-requests';
 import type { MarathonReader } from '#protocols/marathon/reader';
 import { definitionOf, isPodStatus, type Workload } from '#protocols/marathon/workload';
 import { withDeadline } from '#support/async/deadline';
-import { listAddressSpellings, maskValues, redact } from '#support/secrets/mask';
+import { maskSecrets } from '#support/secrets/mask';
 import { compareText } from '#support/values/compare';
 import { partialActivity } from '../activity/partial.ts';
 import type { WorkloadFields } from '../definitions/shape.ts';
 import { domainOf, type Evidence, gather, gatherProjectApps } from '../diagnosis/evidence.ts';
 import type { TaskEntry } from '../diagnosis/expected.ts';
-import { listSecretsOf, maskObservations } from '../diagnosis/masking.ts';
+import { listQuotedSecrets } from '../diagnosis/masking.ts';
 import { fetchInterimStops } from './internal/fetch-stops.ts';
 import { inspectIncidents } from './internal/inspect-incidents.ts';
 import { createLookupIncidentFinder } from './internal/lookup-incidents.ts';
@@ -139,20 +139,22 @@ async function maskIncidents(
   return incidents.map((incident) => {
     const workload = workloads.find(({ id }) => id === incident.app);
     const definition = workload && definitionOf(workload);
-    const secrets = listAddressSpellings(listSecretsOf(definition, stored));
-    const texts = Object.entries(incident).filter(([name]) => ['sentence', 'line', 'request', 'name'].includes(name));
-    const observations = incident.observations && maskObservations(incident.observations, secrets);
-    const masked = {
-      ...incident,
-      ...maskValues(Object.fromEntries(texts), secrets),
-      ...(observations && { observations }),
-    };
-    return masked.kind === 'requests' ? redactRequest(masked, definition) : masked;
+    const texts = Object.fromEntries(
+      Object.entries(incident).filter(([name]) => ['line', 'request', 'name'].includes(name)),
+    );
+    // What a check has returned, or an agent has said of an end, is only in the sentence, after devcluster's words.
+    const { kind, sentence, observations } = incident;
+    const quoted = [texts, kind === 'ended' || kind === 'unhealthy' ? sentence.split(': ').slice(1).join(': ') : ''];
+    const known = listQuotedSecrets(quoted, definition, stored);
+    // The observations of an inspection are masked already.
+    const unmasked = { ...texts, sentence, ...('name' in incident && observations && { observations }) };
+    const masked = { ...incident, ...maskSecrets(unmasked, { known, onlyKnown: true }) };
+    return masked.kind === 'requests' ? maskRequest(masked, definition) : masked;
   });
 }
 
-/** An agent redacts a crash's line, but a proxy doesn't know the app's variables, so the path is redacted here. */
-function redactRequest(incident: IncidentOf<'requests'>, definition: WorkloadFields | undefined): Incident {
-  const request = redact(incident.request, [], definition);
+/** An agent masks a crash's line, but a proxy doesn't know the app's variables, so the path is masked here. */
+function maskRequest(incident: IncidentOf<'requests'>, definition: WorkloadFields | undefined): Incident {
+  const request = maskSecrets(incident.request, { context: definition });
   return { ...incident, request, sentence: incident.sentence.replace(incident.request, () => request) };
 }

@@ -1,6 +1,6 @@
 // Names the blocked hosts that a failed job has looked up.
 import { fallBackTo } from '#support/ignored-errors';
-import { listAddressSpellings, maskValues } from '#support/secrets/mask';
+import { maskSecrets } from '#support/secrets/mask';
 import type { ClusterPlan } from '../../topology/types.ts';
 import { describeBlockedLookup, selectBlockedLookups } from '../diagnosis/blocked.ts';
 import { fetchBlockedLookups } from '../diagnosis/fetch-blocked-lookups.ts';
@@ -15,8 +15,9 @@ export async function fetchBlockedHint(
 ): Promise<string | undefined> {
   const lookups = (await fetchBlockedLookups(plan).catch(fallBackTo([]))).filter(({ lastAt }) => lastAt >= startedAt);
   const definition = JSON.stringify([app, command, env]);
+  const options = { known: listSecretsOf(app, []), onlyKnown: true };
   const lines = selectBlockedLookups(lookups, { definition, output, deployedAt: startedAt }, '').map(
-    (lookup) => `${describeBlockedLookup(lookup)}.`,
+    (lookup) => `${describeBlockedLookup(maskSecrets(lookup, options))}.`,
   );
-  return maskValues(lines.join('\n'), listAddressSpellings(listSecretsOf(app, []))) || undefined;
+  return lines.join('\n') || undefined;
 }

@@ -1,7 +1,7 @@
 // Says which connections the router of an isolated cluster has refused to a job that failed.
 import type { SuspectTask } from '#protocols/devcluster/refused-connections';
 import { fallBackTo } from '#support/ignored-errors';
-import { listAddressSpellings, maskValues } from '#support/secrets/mask';
+import { maskSecrets } from '#support/secrets/mask';
 import { fetchRefusals } from '../diagnosis/fetch-refusals.ts';
 import { listSecretsOf } from '../diagnosis/masking.ts';
 import { isHostIn } from '../diagnosis/name-mentions.ts';
@@ -25,9 +25,11 @@ export async function fetchRefusalHint(
   const refusals = mentioned.length > 0 ? mentioned : suspected;
   if (refusals.length === 0) return undefined;
   // The job's definition may not be in Marathon yet.
-  const secrets = listAddressSpellings(listSecretsOf(app, []));
+  const secrets = listSecretsOf(app, []);
   const facts = refusals
     .slice(-maxRefusals)
-    .map((refusal) => describeRefusalFor({ ...refusal, host: maskValues(refusal.host, secrets) }, isOwn));
+    .map((refusal) =>
+      describeRefusalFor({ ...refusal, host: maskSecrets(refusal.host, { known: secrets, onlyKnown: true }) }, isOwn),
+    );
   return [...facts, refusalHint].join('\n');
 }

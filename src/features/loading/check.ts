@@ -2,7 +2,7 @@ import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { DevclusterError } from '#support/errors';
 import { fallBackTo } from '#support/ignored-errors';
-import { maskValues } from '#support/secrets/mask';
+import { maskSecrets } from '#support/secrets/mask';
 import { fetchDeployedDefinitions } from '../../clients/workloads.ts';
 import type { OperationContext } from '../context.ts';
 import { allApps, type Definitions } from '../definitions/definition.ts';
@@ -49,9 +49,9 @@ export async function checkDefinitions(
     );
     const differences = cluster ? await describeLocalDifferences(cluster, definitions) : [];
     if (cluster?.record.worktreeOf) await warnOfSharedMounts(masked, cluster.record, definitions);
-    return maskValues(
+    return maskSecrets(
       { findings, warnings: [...warnings, ...differences] },
-      definitions.flatMap(({ shellValues = [] }) => shellValues),
+      { known: definitions.flatMap(({ shellValues = [] }) => shellValues), onlyKnown: true },
     );
   });
 }

@@ -1,5 +1,5 @@
 import { DevclusterError } from '#support/errors';
-import { maskValues } from '#support/secrets/mask';
+import { maskSecrets } from '#support/secrets/mask';
 import type { OperationContext } from '../context.ts';
 
 /** Runs work on definitions, and masks their values from the shell in its messages and errors. */
@@ -14,7 +14,7 @@ export async function withMaskedOutput<T>(
   const masking =
     <R>(print: (text: string) => R) =>
     (text: string) =>
-      print(maskValues(text, values));
+      print(maskSecrets(text, { known: values, onlyKnown: true }));
   const progress = {
     ...context.progress,
     note: masking(note),
@@ -25,7 +25,10 @@ export async function withMaskedOutput<T>(
     return await work({ ...context, progress });
   } catch (error) {
     if (!(error instanceof DevclusterError)) throw error;
-    const { message, hint, details } = maskValues({ ...error, message: error.message }, values);
+    const { message, hint, details } = maskSecrets(
+      { ...error, message: error.message },
+      { known: values, onlyKnown: true },
+    );
     throw new DevclusterError(error.kind, error.code, message, { hint, details });
   }
 }

@@ -7,7 +7,7 @@ import { sleep } from '#support/async/retry';
 import { messageOf } from '#support/errors';
 import { fallBackTo } from '#support/ignored-errors';
 import type { Variables } from '#support/processes/variables';
-import { redact } from '#support/secrets/mask';
+import { maskSecrets } from '#support/secrets/mask';
 import { createClusterClients } from '../../cluster/access/clients.ts';
 import type { OpenCluster } from '../../cluster/context.ts';
 import { storedValues } from '../../cluster/data/secret-store.ts';
@@ -101,7 +101,7 @@ export async function collectReport(
     ...definitions.flatMap((each) => each.shellValues ?? []),
     ...findMaskedValues(unredacted),
   ];
-  const redacted = redact(unredacted, [...secrets, ...shellValues]);
+  const redacted = maskSecrets(unredacted, { known: [...secrets, ...shellValues] });
   const files = namedContents.map(([name], i) => [name, asText(redacted.contents[i])]);
   return {
     files: { ...Object.fromEntries(files), 'tasks.log': formatTasksLog(redacted.tasks) },

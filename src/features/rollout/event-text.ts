@@ -2,6 +2,7 @@ import { explainMessage } from '#protocols/marathon/definition/explain';
 import { isIdInGroup } from '#protocols/marathon/definition/path-id';
 import type { MarathonEvent } from '#protocols/marathon/types';
 import { shortId } from '#protocols/marathon/workload';
+import { maskSecrets } from '#support/secrets/mask';
 import { hideUriCredentials } from '#support/secrets/uri-credentials';
 
 /** Describes an event in one line that begins with its subject. */
@@ -16,7 +17,7 @@ export function describeEvent(event: MarathonEvent): string {
     case 'health_status_changed_event':
       return `${event.appId} ${shortId(event.instanceId)}: ${event.alive ? 'alive' : 'not alive'}`;
     case 'failed_health_check_event':
-      return `${event.appId} ${shortId(event.taskId)}: ${event.healthCheck.protocol} ${event.healthCheck.path ?? ''}`.trimEnd();
+      return `${event.appId} ${shortId(event.taskId)}: ${event.healthCheck.protocol} ${maskSecrets(event.healthCheck.path ?? '')}`.trimEnd();
     case 'unhealthy_instance_kill_event':
       return `${event.appId} ${shortId(event.instanceId)} on ${event.host}: ${event.reason}`;
     case 'unknown_instance_terminated_event':

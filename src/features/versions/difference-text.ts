@@ -1,5 +1,4 @@
 // Decides how the commands and the console show a difference between two definitions.
-import { hideUriCredentials } from '#support/secrets/uri-credentials';
 import type { Difference } from './differences.ts';
 
 export const ownLabelPrefix = 'devcluster.';
@@ -9,8 +8,8 @@ export function isOwnLabel({ path }: Difference): boolean {
   return path.startsWith(`labels.${ownLabelPrefix}`);
 }
 
-/** Formats one side of a difference as JSON, without the credentials in its URIs. */
+/** Formats one side of a difference as JSON. */
 export function formatValue(value: unknown): string {
   // Shortens the hashes of commits, but keeps what follows them for uncommitted changes.
-  return hideUriCredentials(JSON.stringify(value) ?? '').replace(/\b([0-9a-f]{7})[0-9a-f]{33}\b/g, '$1');
+  return (JSON.stringify(value) ?? '').replace(/\b([0-9a-f]{7})[0-9a-f]{33}\b/g, '$1');
 }

@@ -9,12 +9,13 @@ import type { RawApp } from '#protocols/marathon/definition/raw';
 import { checkApp } from '#protocols/marathon/definition/schema';
 import type { PodJson } from '#protocols/marathon/pods';
 import type { AppInfo } from '#protocols/marathon/types';
-import { maskValues } from '#support/secrets/mask';
+import { maskSecrets } from '#support/secrets/mask';
+import { removedMarker } from '#support/secrets/uri-credentials';
 import { isObject } from '#support/values/is-object';
 import { sameJson, sameUnordered } from '#support/values/same-json';
 import { isIncidental } from '../builds/code-version.ts';
 import { isPod } from '../definitions/definition.ts';
-import { listMaskedValues } from '../definitions/masked-values.ts';
+import { maskDefinitions } from '../definitions/masked-values.ts';
 import type { WorkloadDefinition, WorkloadFields } from '../definitions/shape.ts';
 import { areEquivalent } from './equivalent-values.ts';
 
@@ -55,7 +56,7 @@ export function compareApp(
   return { id, change: differences.length > 0 ? 'update' : 'none', differences };
 }
 
-/** All differences, including those that {@link compareApp} leaves out. */
+/** All differences, including those that {@link compareApp} leaves out. Their sides have no secrets. */
 export function differencesOf(
   current: AppInfo | PodJson,
   desired: WorkloadDefinition,
@@ -73,12 +74,31 @@ export function differencesOf(
     else if (openMaps.has(key)) compare(key, before[key], {}, differences);
     else if (!isEmpty(before[key])) differences.push({ path: key, kind: 'removed', before: before[key] });
   }
-  return maskDifferences(differences, [before, after].flatMap(listMaskedValues));
+  if (differences.length === 0) return differences;
+  // A value alone doesn't tell whether it is secret, so the sides are taken from the masked definitions.
+  const [maskedBefore, maskedAfter] = maskDefinitions([before, after]);
+  return differences.map((each) => ({
+    ...each,
+    ...(each.before !== undefined && { before: findMaskedSide(maskedBefore, each.path) }),
+    ...(each.after !== undefined && { after: findMaskedSide(maskedAfter, each.path) }),
+  }));
+}
+
+/** Follows a difference's path, in which a key may have dots itself, or may have been masked. */
+function findMaskedSide(fields: unknown, path: string): unknown {
+  const members = Object(fields) as Fields;
+  if (Object.hasOwn(members, path)) return members[path];
+  const key = Object.keys(members).find((each) => path.startsWith(`${each}.`) && typeof members[each] === 'object');
+  return key === undefined ? removedMarker : findMaskedSide(members[key], path.slice(key.length + 1));
 }
 
 /** Masks these values on both sides of each difference. */
 export function maskDifferences(differences: readonly Difference[], values: readonly string[]): Difference[] {
-  return differences.map(({ path, kind, ...sides }) => ({ path, kind, ...maskValues(sides, values) }));
+  return differences.map(({ path, kind, ...sides }) => ({
+    path,
+    kind,
+    ...maskSecrets(sides, { known: values, onlyKnown: true }),
+  }));
 }
 
 /** Returns the definition as Marathon would store it. An invalid definition is returned unchanged. */

@@ -1,11 +1,13 @@
-// Keeps secrets out of texts and JSON documents. Mask a text before you cut or store it, since a part of a secret isn't
-// recognised. `maskValues` replaces only the values that it is given; `redact` also looks for others.
+// Keeps secrets out of texts and JSON documents, in time that is linear in their size plus that of the secrets. Mask a
+// text before you cut or store it, since a part of a secret isn't recognised. Never mask what is sent to Marathon.
 import { sanitizeForTerminal } from '../text/terminal-text.ts';
+import { isObject } from '../values/is-object.ts';
 import { findCommandSecrets, splitCommandLines } from './command-secrets.ts';
 import { findPatternSecrets, isSecretName } from './patterns.ts';
 import { createEncodingFinder } from './percent-encoding.ts';
-import { findOccurrences, mergeSpans, replaceSpans, type Span } from './spans.ts';
+import { mergeSpans, replaceSpans, type Span } from './spans.ts';
 import { hideUriCredentials, removedMarker } from './uri-credentials.ts';
+import { createValueFinder, type ValueFinder } from './value-finder.ts';
 import { toWords } from './words.ts';
 
 const secretMarker = '(secret)';
@@ -16,7 +18,20 @@ export const minDistinctLength = 8;
 /** Shorter remains of a value, such as `postgresql://`, are parts of harmless texts too. */
 const minRemainderLength = 14;
 /** A secret that has been removed, also as the last word of a command that a sentence quotes. */
-const removedPattern = /^\(removed\)(?:`[:,.]?)?$/;
+const removedPattern = /^\((?:removed|secret)\)(?:`[:,.]?)?$/;
+/** These stay whole: the markers, a command that a hint quotes, and the name that is also the catalog's password. */
+const ownWordsPattern = /\((?:removed|secret)\)|`(?:npx )?devcluster [a-z-]+|devcluster/g;
+/** An id or an image such as `auth:1.2` only looks like a password after its name. */
+const identifier = { name: /^(?:id|image)$/, value: /^(?!.*:.*@(?!sha256:))[\w./:@-]+$/ };
+
+interface MaskOptions {
+  /** Values that are secret wherever they appear, also as JSON or a URL spells them, and line by line. */
+  known?: readonly string[];
+  /** A document that tells which other values are secret, such as a task's variables. */
+  context?: unknown;
+  /** Leaves all other values alone. It is for devcluster's own sentences, in which a word after `secret:` is none. */
+  onlyKnown?: boolean;
+}
 
 /** Where a key or a scalar stands in a JSON value. */
 interface LeafPosition {
@@ -30,6 +45,57 @@ export function containsValue(text: string, value: string): boolean {
   return value.length < minPartLength ? text === value : text.includes(value);
 }
 
+/**
+ * Copies a text or a JSON value with `(removed)` in place of its secrets: the known ones, values whose name marks them as
+ * secret, and values in the typical positions of commands, addresses and headers. A secret that is recognised in one
+ * place is removed from all. With `onlyKnown`, the marker is `(secret)`.
+ */
+export function maskSecrets<T>(content: T, { known = [], context, onlyKnown = false }: MaskOptions = {}): T {
+  if (onlyKnown && known.length === 0) return content;
+  const findKnown = createSecretFinder(known);
+  const findLearned = createSecretFinder(onlyKnown ? [] : findSecrets({ content, context }));
+  const shortValues = new Set(onlyKnown ? known.filter((value) => value && value.length < minPartLength) : []);
+  const marker = onlyKnown ? secretMarker : removedMarker;
+  // All secrets are located before any is replaced, so that removing one can't keep another from being recognised.
+  const maskLeaf = (leaf: unknown, position: LeafPosition): unknown => {
+    const text = typeof leaf === 'string' ? leaf : '';
+    if (shortValues.has(text)) return marker;
+    const isGuessing = !onlyKnown && !isIdentifier(leaf, position);
+    const spans = [findKnown(text), ...(isGuessing ? [findLearned(text), findLeafSecrets(leaf, position)] : [])].flat();
+    if (spans.length === 0) return leaf;
+    return replaceSpans(String(leaf), spans, (secret) => (removedPattern.test(secret) ? secret : marker));
+  };
+  return mapLeaves(content, maskLeaf, onlyKnown ? undefined : findArgumentSecrets);
+}
+
+/** Lists the secrets that `maskSecrets` recognises in a document, if they are distinctive enough to be masked everywhere. */
+export function findSecrets(content: unknown): string[] {
+  const secrets = new Set<string>();
+  const learn = (leaf: unknown, position: LeafPosition) => {
+    for (const { start, end } of isIdentifier(leaf, position) ? [] : findLeafSecrets(leaf, position)) {
+      const part = String(leaf).slice(start, end);
+      if (!removedPattern.test(part)) secrets.add(part.replace(/^(\\{0,7}["'])(.*)\1$/s, '$2'));
+    }
+    return leaf;
+  };
+  mapLeaves(content, learn, findArgumentSecrets);
+  return [...secrets].filter(isDistinctive);
+}
+
+/** Lists those of the values that these texts have, as they are spelled there. */
+export function listValuesIn(texts: readonly string[], values: readonly string[]): string[] {
+  const find = createSecretFinder(values);
+  const wholeValues = new Set(values);
+  return texts.flatMap((text) =>
+    wholeValues.has(text) ? text : find(text).map(({ start, end }) => text.slice(start, end)),
+  );
+}
+
+/** Whether a secret can be removed wherever it appears. Plain words and numbers may be parts of something harmless. */
+export function isDistinctive(value: string): boolean {
+  return value.length >= minDistinctLength && !/^(?:[a-z]+|[A-Z]+|[\d.:]+)$/.test(value);
+}
+
 /** Lists the longer lines of a value, which are masked too, because a program may print it line by line. */
 export function listLongLines(value: string): string[] {
   return value.split(/\r?\n/).filter((line) => line.length >= minDistinctLength);
@@ -40,12 +106,16 @@ export function listLongLines(value: string): string[] {
  * so it removes only control characters or a password from the middle of one, and the rest must not show either.
  */
 export function addRemainders(values: readonly string[]): string[] {
+  const find = createValueFinder(values.filter(({ length }) => length >= minPartLength));
   return values.flatMap((value) => {
     const plain = sanitizeForTerminal(value, false).trim();
-    const others = values.filter((other) => other.length < plain.length && plain.includes(other));
-    const redacted = redact(plain, others);
-    const remainders = redacted.split(removedMarker).filter(({ length }) => length >= minRemainderLength);
-    return [...new Set([value, plain, redacted, ...remainders])];
+    // Any other value that this one contains is also in it without its first or its last character.
+    const others = [plain.slice(1), plain.slice(0, -1)].flatMap((part) =>
+      find(part).map(({ start, end }) => part.slice(start, end)),
+    );
+    const masked = maskSecrets(plain, { known: others });
+    const remainders = masked.split(removedMarker).filter(({ length }) => length >= minRemainderLength);
+    return [...new Set([value, plain, masked, ...remainders])];
   });
 }
 
@@ -54,89 +124,31 @@ export function listAddressSpellings(values: readonly string[]): string[] {
   return values.flatMap((value) => [value, value.toLowerCase()]);
 }
 
-/** Replaces these values by `(secret)` in a text, or in all texts of a JSON value. */
-export function maskValues<T>(content: T, values: readonly string[]): T {
-  if (values.length === 0) return content;
-  const spellings = listSpellings(values);
-  const maskText = (text: string) =>
-    listValuesIn(text, spellings).reduce((rest, value) => rest.replaceAll(value, secretMarker), text);
-  return mapLeaves(content, (leaf) => (typeof leaf === 'string' ? maskText(leaf) : leaf));
+/** Returns a function that finds the values in all their spellings. */
+function createSecretFinder(values: readonly string[]): ValueFinder {
+  const spellings = [...new Set(values.flatMap((value) => [value, value.trim(), ...listLongLines(value)]))]
+    .filter(({ length }) => length >= minPartLength)
+    .flatMap((value) => [...new Set([value, JSON.stringify(value).slice(1, -1), hideUriCredentials(value)])]);
+  const [findPlain, findEncoded] = [createValueFinder(spellings), createEncodingFinder(spellings)];
+  return (text) => dropOwnWords(text, mergeSpans([...findPlain(text), ...findEncoded(text)]));
 }
 
-/**
- * Replaces secrets by `(removed)`: the known ones, values whose name marks them as secret, and values in the typical
- * positions of commands, addresses and headers.
- * @param context a document that tells which other values are secret, such as a task's variables
- */
-export function redact<T>(content: T, known: readonly string[] = [], context?: unknown): T {
-  return redactAll([content, context], known)[0]!.content as T;
-}
-
-/** Redacts a value whose name may mark it as a secret. */
-export function redactNamedValue<T>(name: string, value: T): T {
-  return redact({ name, value }).value;
-}
-
-/** Redacts documents, and counts the values removed from each. A secret that is found in one is removed from all. */
-export function redactAll<T>(contents: readonly T[], known: readonly string[]): { content: T; removed: number }[] {
-  const secrets = new Set([...known.filter((value) => value.length >= minPartLength), ...findSecrets(contents)]);
-  const spellings = listSpellings([...secrets]);
-  return contents.map((content) => {
-    let count = 0;
-    const redacted = removeSecrets(content, spellings, () => count++);
-    return { content: redacted, removed: count };
+/** @param spans sorted, and without overlaps */
+function dropOwnWords(text: string, spans: Span[]): Span[] {
+  if (spans.length === 0) return spans;
+  const words = Array.from(
+    text.matchAll(ownWordsPattern),
+    ({ 0: word, index }) => [index, index + word.length] as const,
+  );
+  let i = 0;
+  return spans.filter(({ start, end }) => {
+    while (i < words.length && words[i]![1] < end) i++;
+    return start < end && start < (words[i]?.[0] ?? Infinity);
   });
 }
 
-/** Lists the secrets that `redact` recognises in documents, if they are distinctive enough to be masked everywhere. */
-export function findSecrets(contents: readonly unknown[]): string[] {
-  const secrets = new Set<string>();
-  const learn = (leaf: unknown, position: LeafPosition) => {
-    for (const { start, end } of findLeafSecrets(leaf, position)) {
-      const part = String(leaf).slice(start, end);
-      if (!removedPattern.test(part)) secrets.add(part.replace(/^(\\{0,7}["'])(.*)\1$/s, '$2'));
-    }
-    return leaf;
-  };
-  for (const content of contents) mapLeaves(content, learn, findArgumentSecrets);
-  return [...secrets].filter(isDistinctive);
-}
-
-/** Whether a secret can be removed wherever it appears. Plain words and numbers may be parts of something harmless. */
-function isDistinctive(value: string): boolean {
-  return value.length >= minDistinctLength && !/^(?:[a-z]+|[A-Z]+|[\d.:]+)$/.test(value);
-}
-
-/** Lists values as they are, and as JSON and errors quote them. The longest come first. */
-function listSpellings(values: readonly string[]): string[] {
-  const toJson = (value: string) => JSON.stringify(value).slice(1, -1);
-  const spellings = values.flatMap((value) => [value, toJson(value), hideUriCredentials(value)]);
-  return [...new Set(spellings)].filter(Boolean).sort((a, b) => b.length - a.length);
-}
-
-/** Lists the values that a text has, in every percent-encoding too. */
-function listValuesIn(text: string, values: readonly string[]): string[] {
-  if (values.length === 0) return [];
-  const findEncodings = createEncodingFinder(text);
-  return values
-    .flatMap((value) => [...new Set([...(value.length < minPartLength ? [] : findEncodings(value)), value])])
-    .filter((value) => containsValue(text, value));
-}
-
-/** All secrets are located before any is replaced, so that removing one can't keep another from being recognised. */
-function removeSecrets<T>(content: T, known: readonly string[], onSecret: () => void): T {
-  const hide = (secret: string): string => {
-    if (removedPattern.test(secret)) return secret;
-    onSecret();
-    return removedMarker;
-  };
-  const redactLeaf = (leaf: unknown, position: LeafPosition): unknown => {
-    const text = String(leaf);
-    const values = typeof leaf === 'string' ? listValuesIn(text, known) : [];
-    const spans = [...findLeafSecrets(leaf, position), ...values.flatMap((value) => findOccurrences(text, value))];
-    return spans.length === 0 ? leaf : replaceSpans(text, spans, hide);
-  };
-  return mapLeaves(content, redactLeaf, findArgumentSecrets);
+function isIdentifier(leaf: unknown, { name }: LeafPosition): boolean {
+  return identifier.name.test(name) && String(leaf).length < 500 && identifier.value.test(String(leaf));
 }
 
 function findLeafSecrets(leaf: unknown, { name, argumentSecrets = [] }: LeafPosition): Span[] {
@@ -165,22 +177,27 @@ function mapLeaves<T>(
   change: (leaf: unknown, position: LeafPosition) => unknown,
   findInList?: typeof findArgumentSecrets,
 ): T {
+  // An app lists the names of its secrets, and a variable or a volume refers to one as {secret: NAME}.
+  const secretNames = new Set<unknown>();
   const visit = (value: unknown, position: LeafPosition, program = ''): unknown => {
     if (Array.isArray(value)) {
       const secrets = findInList?.(value, program);
       return value.map((item, i) => visit(item, { name: position.name, argumentSecrets: secrets?.[i] }));
     }
-    if (value === null || typeof value !== 'object') return change(value, position);
+    if (!isObject(value)) return change(value, position);
     // Mesos has variables and labels as lists of {name, value} and {key, value}, and commands as {value, arguments}.
-    const { name: entryName, key = entryName, value: entryValue } = value as Record<string, unknown>;
+    const { name: entryName, key = entryName, value: entryValue, secrets } = value;
+    for (const [name, secret] of isObject(secrets) ? Object.entries(secrets) : [])
+      if (isObject(secret) && 'source' in secret) secretNames.add(name);
+    const nameMember = (member: string, inner: unknown) => {
+      if (member === 'secret' && secretNames.has(inner)) return '';
+      return member === 'value' && typeof key === 'string' ? key : member;
+    };
     return Object.fromEntries(
       Object.entries(value).map(([member, inner]) => [
-        change(member, { name: '' }),
-        visit(
-          inner,
-          { name: member === 'value' && typeof key === 'string' ? key : member },
-          typeof entryValue === 'string' ? entryValue : '',
-        ),
+        // A plain word is the name of a field, even if a secret happens to be the same word.
+        /^[a-z][a-zA-Z_]*$/.test(member) ? member : change(member, { name: '' }),
+        visit(inner, { name: nameMember(member, inner) }, typeof entryValue === 'string' ? entryValue : ''),
       ]),
     );
   };

@@ -1,6 +1,6 @@
 // Masks what tasks report. It masks single fields and not finished output, where a value such as `127.0.0.1` would also
 // match addresses.
-import { maskValues } from './mask.ts';
+import { maskSecrets } from './mask.ts';
 
 /** These fields of events, activity entries and diagnoses have messages, or quote a task or its definition. */
 const messageField =
@@ -15,7 +15,9 @@ export const hasMessage = (record: object) =>
 export function maskMessages<T extends object>(record: T, values: readonly string[]): T {
   if (values.length === 0) return record;
   const maskText = (name: string, text: unknown) =>
-    typeof text === 'string' && !identifyingField.test(name) ? maskValues(text, values) : text;
+    typeof text === 'string' && !identifyingField.test(name)
+      ? maskSecrets(text, { known: values, onlyKnown: true })
+      : text;
   const messages = Object.entries(record).filter(([name]) => messageField.test(name));
   return { ...record, ...JSON.parse(JSON.stringify(Object.fromEntries(messages)), maskText) };
 }

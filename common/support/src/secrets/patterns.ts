@@ -1,6 +1,6 @@
 // Recognises secrets that nobody has listed, by their names, positions and formats.
 import type { Span } from './spans.ts';
-import { userInfoPatterns } from './uri-credentials.ts';
+import { uriSecretPatterns } from './uri-credentials.ts';
 
 /**
  * Parts of names that mark a value as secret. The short ones also occur inside other words, so their neighbours are
@@ -48,7 +48,7 @@ export function isHarmlessOptionValue(option: string, value: string): boolean {
  */
 const secretPatterns: readonly RegExp[] = [
   /-----BEGIN [A-Z ]{0,30}PRIVATE KEY-----(?<secret>[\s\S]{1,20000}?)(?=-----END|$)/g,
-  ...userInfoPatterns,
+  ...uriSecretPatterns,
   // user:password@tcp(host:3306)/database
   /:(?<secret>[^\s"'@:]{1,500})(?=@(?:tcp|unix)\()/g,
   compilePattern(String.raw`authorization["'\\]*\s*[:=]\s*["'\\]*(?:[a-z]{3,20}\s+)?(?<secret>[^\s"'\\]+)`),

@@ -1,28 +1,26 @@
 // Finds a value in a text however it is percent-encoded. Each client escapes other bytes, so the encodings can't be
 // listed. Instead, the text and the value are both reduced to their bytes, and those are compared.
+import { createValueFinder, type ValueFinder } from './value-finder.ts';
 
 /** Each pattern matches what isn't its own byte. The second also undoes repeated encoding, as in a redirect's URL. */
 const encodedOnce = /%[\da-fA-F]{2}|[+\u{80}-\u{10ffff}]/gu;
 const encodedRepeatedly = /%(?:25){0,3}[\da-fA-F]{2}|[+\u{80}-\u{10ffff}]/gu;
 const unencoded = /[+\u{80}-\u{10ffff}]/gu;
 
-/** Returns a function that lists the encoded spellings of a value that occur in the text. */
-export function createEncodingFinder(text: string): (value: string) => string[] {
-  if (!/[%+]/.test(text)) return () => [];
-  const patterns = text.includes('%25') ? [encodedOnce, encodedRepeatedly] : [encodedOnce];
-  const readings = patterns.map((pattern) => ({ pattern, bytes: toBytes(text, pattern) }));
-  return (value) => {
-    if (value.length > text.length) return [];
+/** Returns a function that finds the encoded spellings of the values. Its spans may overlap. */
+export function createEncodingFinder(values: readonly string[]): ValueFinder {
+  let findBytes: ValueFinder | undefined;
+  return (text) => {
+    if (values.length === 0 || !/[%+]/.test(text)) return [];
     // A value may have escapes of its own, which a client leaves as they are or escapes once more.
-    const needles = [...new Set([toBytes(value, unencoded), toBytes(value, encodedOnce)])];
-    const spellings = readings.flatMap(({ pattern, bytes }) => {
-      const found = needles.filter((needle) => bytes.includes(needle));
-      const offsets = found.length > 0 ? listOffsets(text, pattern) : [];
-      return found.flatMap((needle) =>
-        listPositions(bytes, needle).map((start) => text.slice(offsets[start], offsets[start + needle.length])),
-      );
+    findBytes ??= createValueFinder(
+      values.flatMap((value) => [toBytes(value, unencoded), toBytes(value, encodedOnce)]),
+    );
+    return (text.includes('%25') ? [encodedOnce, encodedRepeatedly] : [encodedOnce]).flatMap((pattern) => {
+      const spans = findBytes!(toBytes(text, pattern));
+      const offsets = spans.length > 0 ? listOffsets(text, pattern) : [];
+      return spans.map(({ start, end }) => ({ start: offsets[start]!, end: offsets[end]! }));
     });
-    return [...new Set(spellings)].filter(Boolean);
   };
 }
 
@@ -47,10 +45,4 @@ function listOffsets(text: string, pattern: RegExp): number[] {
   }
   while (next <= text.length) offsets.push(next++);
   return offsets;
-}
-
-function listPositions(text: string, part: string): number[] {
-  const positions: number[] = [];
-  for (let at = text.indexOf(part); at >= 0; at = text.indexOf(part, at + part.length)) positions.push(at);
-  return positions;
 }

@@ -26,11 +26,3 @@ export function replaceSpans(text: string, spans: readonly Span[], replace: (par
   }
   return result + text.slice(position);
 }
-
-/** Finds where a value stands in a text. */
-export function findOccurrences(text: string, value: string): Span[] {
-  const spans: Span[] = [];
-  for (let start = text.indexOf(value); start >= 0; start = text.indexOf(value, start + value.length))
-    spans.push({ start, end: start + value.length });
-  return spans;
-}

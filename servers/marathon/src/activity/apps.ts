@@ -10,7 +10,7 @@ import { markMemoryKill } from '#protocols/marathon/memory-kills';
 import { sourceLabels } from '#protocols/marathon/source-labels';
 import type { PathId } from '#protocols/marathon/types';
 import { hasEndedWithNode } from '#protocols/mesos/executor-end';
-import { redact } from '#support/secrets/mask';
+import { maskSecrets } from '#support/secrets/mask';
 import type { GroupChange } from '../core/changes.ts';
 import { healthOf } from '../core/health.ts';
 import { runSpecOf } from '../core/specs.ts';
@@ -256,7 +256,7 @@ function describeTask(instance: Instance, spec: RunSpec, message: string) {
   return {
     app: spec.id,
     version: spec.versionInfo.lastConfigChangeAt,
-    message: (isPlain ? message : redact(message, [], spec.env)).slice(0, maxMessageLength),
+    message: (isPlain ? message : maskSecrets(message, { context: spec.env })).slice(0, maxMessageLength),
     taskId: launchIdOf(instance) ?? instance.id,
     ...(placement && { agentId: placement.agentId, node: nodeNameOf(placement.attributes, placement.host) }),
   };

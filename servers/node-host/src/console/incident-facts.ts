@@ -8,7 +8,7 @@ import { type RefusedConnection, refusedConnectionsPath } from '#protocols/devcl
 import { readStoredSecrets } from '#protocols/devcluster/stored-secrets';
 import { type MemoryExcess, memoryExcessPath } from '#protocols/mesos/task-inspection';
 import { createTimeoutSignal } from '#support/async/timeout-signal';
-import { listAddressSpellings, listLongLines, maskValues } from '#support/secrets/mask';
+import { listAddressSpellings, maskSecrets } from '#support/secrets/mask';
 import type { Clock } from '#support/time/clock';
 import { fetchActivity, readJsonResponse, type ServiceClient } from './service-client.ts';
 
@@ -71,6 +71,6 @@ export async function fetchIncidentFacts(
 /** The page doesn't know the stored secrets, so this server looks for them. */
 async function createMask(secretsDir: string | undefined): Promise<(text: string) => string> {
   const values = secretsDir === undefined ? [] : await readStoredSecrets(secretsDir);
-  const spellings = listAddressSpellings(values.flatMap((value) => [value.trim(), ...listLongLines(value)]));
-  return (text) => maskValues(text, spellings);
+  const spellings = listAddressSpellings(values);
+  return (text) => maskSecrets(text, { known: spellings, onlyKnown: true });
 }

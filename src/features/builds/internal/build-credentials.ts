@@ -5,7 +5,6 @@ import { resolve } from 'node:path';
 import { DevclusterError } from '#support/errors';
 import { homeFolder } from '#support/processes/user';
 import type { Variables } from '#support/processes/variables';
-import { listLongLines } from '#support/secrets/mask';
 import { readText } from '../build-inputs.ts';
 import type { ImageSource } from '../image.ts';
 
@@ -51,10 +50,6 @@ export function readCredentials(source: ImageSource, env: Variables): BuildCrede
   }
   for (const item of ssh) credentials.flags.push(`--ssh=${item.replace(/(?<==).+/, findFile)}`);
   // A file such as .npmrc has its token after an equals sign.
-  const values = credentials.values.flatMap((value) => [
-    value.trim(),
-    ...listLongLines(value.trim()),
-    ...(value.match(/(?<==)[\w+/.-]{16,}/g) ?? []),
-  ]);
+  const values = credentials.values.flatMap((value) => [value.trim(), ...(value.match(/(?<==)[\w+/.-]{16,}/g) ?? [])]);
   return { ...credentials, values: values.filter(Boolean) };
 }

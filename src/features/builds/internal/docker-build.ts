@@ -4,7 +4,7 @@ import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
 import { fallBackTo } from '#support/ignored-errors';
 import type { Variables } from '#support/processes/variables';
-import { maskValues } from '#support/secrets/mask';
+import { maskSecrets } from '#support/secrets/mask';
 import { quoteBuildLog } from '#support/text/error-line';
 import { repositoryOf } from '#support/text/image-name';
 import { chooseWording, nameSettings } from '#support/wording';
@@ -54,9 +54,13 @@ export async function runBuild(
       ...(platform === undefined ? [] : [`--platform=${platform}`]),
       ...['--file', dockerfile, folder],
     ],
-    { signal: options.signal, variables, onLine: (line) => options.onLine(maskValues(line, values)) },
+    {
+      signal: options.signal,
+      variables,
+      onLine: (line) => options.onLine(maskSecrets(line, { known: values, onlyKnown: true })),
+    },
   );
-  if (code !== 0) throw await createBuildError(name, source, maskValues(lines, values));
+  if (code !== 0) throw await createBuildError(name, source, maskSecrets(lines, { known: values, onlyKnown: true }));
 }
 
 /** `docker build` is the classic builder, BuildKit or buildx, and only its help says which. */

@@ -1,6 +1,6 @@
 import type { AppInfo, DeploymentInfo, ReadinessCheck, Task } from '#protocols/marathon/types';
+import { maskCheck } from '../../definitions/masked-values.ts';
 import { type CheckWait, type HttpCheck, withCheckFailure } from '../check-failure.ts';
-import { redactCheck } from '../check-secrets.ts';
 
 type UnreadyCause = CheckWait & { readiness?: HttpCheck };
 
@@ -13,7 +13,7 @@ export function findUnready(app: AppInfo, deployments: readonly DeploymentInfo[]
     .find(({ ready }) => !ready);
   if (!check || !result) return undefined;
   const { path, httpStatusCodesForReady: statuses } = check;
-  const reason = { type: 'readiness-check', check: `GET ${redactCheck(path, app)}` } as const;
+  const reason = { type: 'readiness-check', check: `GET ${maskCheck(path, app)}` } as const;
   const unready = { kind: 'starting', reason, awaits: `its readiness check: ${reason.check}` } as const;
   if (result.lastResponse) return withCheckFailure(unready, { type: 'status', status: result.lastResponse.status });
   const task = app.tasks?.find(({ id }) => id === result.taskId);

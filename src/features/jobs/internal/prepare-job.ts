@@ -2,7 +2,7 @@
 
 import { createTimeoutSignal } from '#support/async/timeout-signal';
 import { DevclusterError, messageOf } from '#support/errors';
-import { redact } from '#support/secrets/mask';
+import { maskSecrets } from '#support/secrets/mask';
 import type { StepHandle } from '#support/steps/run-steps';
 import { tailWithErrorLine } from '#support/text/error-line';
 import { sanitizeForTerminal } from '#support/text/terminal-text';
@@ -106,7 +106,7 @@ async function maskOutput(
   output: string,
 ): Promise<string[]> {
   const secrets = listSecretsOf(app, (await listSecretValues?.()) ?? []);
-  return redact(sanitizeForTerminal(output, false), secrets, app.env)
+  return maskSecrets(sanitizeForTerminal(output, false), { known: secrets, context: app.env })
     .split('\n')
     .filter((line) => line.trim() !== '')
     .map((line) => line.slice(0, maxLineLength));

@@ -4,7 +4,7 @@ import type { PodContainer, PodDefinition } from '#protocols/marathon/pods';
 import { buildTaskEnvironment } from '#protocols/marathon/task-environment';
 import type { AppDefinition, EnvValue } from '#protocols/marathon/types';
 import type { EnvironmentVariable } from '#protocols/mesos/types';
-import { redactNamedValue } from '#support/secrets/mask';
+import { maskSecrets } from '#support/secrets/mask';
 import { secretKey } from '../names.ts';
 import type { AddressTranslator } from './addresses.ts';
 import { type ReportWarning, sandbox } from './manifest.ts';
@@ -75,7 +75,7 @@ export function ownVariables(
 ): Variable[] {
   return Object.entries(env).flatMap(([name, value]): Variable[] => {
     if (!isName(name)) {
-      const was = JSON.stringify(redactNamedValue(name, value));
+      const was = JSON.stringify(maskSecrets({ name, value }).value);
       warn('env', `Kubernetes doesn't take the name '${name}'. Its value was ${was}.`);
       return [];
     }

@@ -1,6 +1,6 @@
 import { sourceLabels } from '#protocols/marathon/source-labels';
 import type { Labels } from '#protocols/marathon/types';
-import { redactNamedValue } from '#support/secrets/mask';
+import { maskSecrets } from '#support/secrets/mask';
 import { isLabelKey } from '../names.ts';
 import type { Manifest, ReportWarning } from './manifest.ts';
 import { byProtocol, type ConvertedPort } from './ports.ts';
@@ -35,7 +35,7 @@ export function annotationsOf(labels: Labels, warn: ReportWarning): Record<strin
     if (!isLabelKey(key))
       warn(
         'labels',
-        `The label '${key}' is left out, since Kubernetes doesn't take its name. Its value was '${redactNamedValue(key, value)}'.`,
+        `The label '${key}' is left out, since Kubernetes doesn't take its name. Its value was '${maskSecrets({ key, value }).value}'.`,
       );
   const kept = entries.filter(([key]) => isLabelKey(key));
   return kept.length === 0 ? {} : { annotations: Object.fromEntries(kept) };

@@ -3,7 +3,7 @@
 
 import { fetchedAs, isRegistryLogin, isUnpacked } from '#protocols/marathon/artifacts';
 import type { Artifact } from '#protocols/marathon/types';
-import { redact } from '#support/secrets/mask';
+import { maskSecrets } from '#support/secrets/mask';
 import type { ReportWarning } from './manifest.ts';
 
 /** Whether the artifact is unpacked into files whose names the definition doesn't show. */
@@ -27,6 +27,6 @@ export function warnAboutFetchedFiles(
       field,
       logins.includes(artifact)
         ? `${fetchedAs(artifact)} is taken for the registry's login. If it has other files, put them into the image.`
-        : `Nothing is fetched into the sandbox. Put this elsewhere in the image, and let the program look there: ${JSON.stringify(redact(artifact))}`,
+        : `Nothing is fetched into the sandbox. Put this elsewhere in the image, and let the program look there: ${JSON.stringify(maskSecrets(artifact))}`,
     );
 }

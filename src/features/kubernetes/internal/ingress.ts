@@ -1,6 +1,6 @@
 import type { Labels } from '#protocols/marathon/types';
 import { labelKey, parseBoolean, parseNames, parsePathRule } from '#protocols/marathon-lb/labels';
-import { redactNamedValue } from '#support/secrets/mask';
+import { maskSecrets } from '#support/secrets/mask';
 import type { Manifest, ReportWarning } from './manifest.ts';
 import { byProtocol, type ConvertedPort, declaredPorts } from './ports.ts';
 
@@ -59,7 +59,7 @@ const tcpName = (port: ConvertedPort) => byProtocol(port, (name) => name)[port.p
 function warnAboutDroppedLabel(key: string, value: string, warn: ReportWarning): void {
   warn(
     'labels',
-    `${key}=${redactNamedValue(key, value)} told marathon-lb what to do. Set it in your Ingress controller, most often by annotations of the Ingress.`,
+    `${key}=${maskSecrets({ key, value }).value} told marathon-lb what to do. Set it in your Ingress controller, most often by annotations of the Ingress.`,
   );
 }
 

@@ -5,7 +5,7 @@ import { isResident } from '#protocols/marathon/definition/normalize';
 import { executorResources } from '#protocols/marathon/definition/schema-parts';
 import type { PodDefinition } from '#protocols/marathon/pods';
 import type { AppDefinition, PortMapping } from '#protocols/marathon/types';
-import { redact, redactNamedValue } from '#support/secrets/mask';
+import { maskSecrets } from '#support/secrets/mask';
 import type { ReportWarning } from './manifest.ts';
 
 type AppOrPod = Partial<AppDefinition> & Partial<Omit<PodDefinition, keyof AppDefinition>>;
@@ -110,12 +110,12 @@ export function warnAboutUnsupportedFields(definition: AppDefinition | PodDefini
   for (const { key, value } of (isPod ? undefined : definition.container?.docker?.parameters) ?? [])
     warn(
       'container.docker.parameters',
-      `\`docker run --${key}=${redactNamedValue(key, value)}\` is ${dockerOptions[key] ?? 'a matter of the nodes'} in Kubernetes.`,
+      `\`docker run --${key}=${maskSecrets({ key, value }).value}\` is ${dockerOptions[key] ?? 'a matter of the nodes'} in Kubernetes.`,
     );
   for (const [field, find, advice] of unsupportedFields) {
     const fieldValue = find(definition) ?? [];
     const value = JSON.stringify(fieldValue);
     if (value !== '[]' && value !== JSON.stringify(fieldDefaults[field]?.default))
-      warn(field, `${advice} It was ${JSON.stringify(redact(fieldValue))}.`);
+      warn(field, `${advice} It was ${JSON.stringify(maskSecrets(fieldValue))}.`);
   }
 }

@@ -4,7 +4,7 @@ import { fetchedAs } from '#protocols/marathon/artifacts';
 import type { PodDefinition } from '#protocols/marathon/pods';
 import type { AppDefinition, AppVolume, Artifact, PersistentVolume } from '#protocols/marathon/types';
 import { quoteShellWord } from '#support/processes/shell-quoting';
-import { redact } from '#support/secrets/mask';
+import { maskSecrets } from '#support/secrets/mask';
 import { secretKey, toKubernetesName } from '../names.ts';
 import { isArchive } from './fetched.ts';
 import { type Mount, type ReportWarning, type Storage, sandbox } from './manifest.ts';
@@ -103,7 +103,7 @@ function fromSandbox(
     const configMap = { name: `${toKubernetesName(app.id)}-${name}`, ...(file.executable && { defaultMode: 0o755 }) };
     warn(
       'container.volumes',
-      `${volume.containerPath} was fetched, and is read-only now. Download ${redact(file.uri)}, and run: kubectl create configmap ${configMap.name} --from-file=file=${quoteShellWord(posix.basename(path))}`,
+      `${volume.containerPath} was fetched, and is read-only now. Download ${maskSecrets(file.uri)}, and run: kubectl create configmap ${configMap.name} --from-file=file=${quoteShellWord(posix.basename(path))}`,
     );
     return { storage: toVolume(name, { configMap }), mount: { subPath: 'file', readOnly: true } };
   }
@@ -132,7 +132,7 @@ function storageOf(
     const claimName = toKubernetesName(volume.external.name ?? name);
     warn(
       'container.volumes',
-      `The external volume ${JSON.stringify(redact(volume.external))} became the claim '${claimName}': create it, with a storage class that has the data.`,
+      `The external volume ${JSON.stringify(maskSecrets(volume.external))} became the claim '${claimName}': create it, with a storage class that has the data.`,
     );
     return { storage: toVolume(name, { persistentVolumeClaim: { claimName } }), mount: readOnly(volume.mode) };
   }

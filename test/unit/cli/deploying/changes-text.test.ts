@@ -11,12 +11,6 @@ it('shows long values where they differ', () => {
   expect(line.length).toBeLessThan(140);
 });
 
-it('hides the credentials in a URI', () => {
-  const differences = [{ path: 'uris[0]', kind: 'added' as const, after: 'https://anna:opensesame@example.com/a' }];
-  const text = formatChanges([{ id: '/a', change: 'update', differences }], createStyle(false));
-  expect(text).toContain('https://anna:(removed)@example.com/a');
-});
-
 it("leaves out unchanged apps, devcluster's labels and the tags of built images", () => {
   const changed = (path: string, after: string) => ({ path, kind: 'changed', before: 'old', after });
   const [label, built] = [changed('labels.devcluster.commit', 'abc'), changed('container.docker.image', 'web:2')];

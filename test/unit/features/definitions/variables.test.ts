@@ -1,7 +1,7 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are the placeholders of shell templates.
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { maskValues } from '#support/secrets/mask';
+import { maskSecrets } from '#support/secrets/mask';
 import type { Json } from '#support/values/map-strings';
 import { toDefinitionText } from '../../../../src/features/definitions/files.ts';
 import { findMaskedValues } from '../../../../src/features/definitions/masked-values.ts';
@@ -116,7 +116,9 @@ describe("a variable from the user's shell", () => {
   });
 
   it('is masked where a message quotes it', () => {
-    expect(maskValues(`not ${JSON.stringify('a"b\\c')}`, ['a"b\\c'])).toBe('not "(secret)"');
+    expect(maskSecrets(`not ${JSON.stringify('a"b\\c')}`, { known: ['a"b\\c'], onlyKnown: true })).toBe(
+      'not "(secret)"',
+    );
   });
 
   it('is found in the labels of a task that has ended', () => {

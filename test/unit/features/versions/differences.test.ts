@@ -122,3 +122,32 @@ describe('what a deployment changes', () => {
     expect(compareApp(docker, { ...rest, container }).differences).toEqual([]);
   });
 });
+
+describe('a difference', () => {
+  const listSides = (fields: object) =>
+    compareApp(running, { ...running, ...fields } as never).differences.map(({ after }) => after);
+
+  it.each([
+    { cmd: 'serve --password hunter' },
+    { env: { ...running.env, DB_PASSWORD: 'hunter' } },
+    { env: { ...running.env, 'db.password': 'hunter' } },
+    { env: { ...running.env, DB_PASSWORD: 'hunter-2-b', COPY: 'x hunter-2-b' } },
+    { healthChecks: [{ protocol: 'HTTP', path: '/?token=hunter' }] },
+    { fetch: [{ uri: 'https://anna:hunter@example.com/a?sig=hunter' }] },
+  ])('has no secret of %j', (fields) => {
+    const text = JSON.stringify(listSides(fields));
+    expect(text).toContain('(removed)');
+    expect(text).not.toContain('hunter');
+  });
+
+  it('shows the names of secrets and of images', () => {
+    const fields = {
+      env: { ...running.env, DB: { secret: 'DB_PASSWORD' } },
+      secrets: { DB_PASSWORD: { source: 'DB_PASSWORD' } },
+      container: { type: 'DOCKER', docker: { image: 'shop/auth:1.2' } },
+    };
+    const text = JSON.stringify(listSides(fields));
+    expect(text).toContain('shop/auth:1.2');
+    expect(text).not.toContain('(removed)');
+  });
+});

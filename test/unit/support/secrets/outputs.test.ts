@@ -8,7 +8,7 @@ import { buildImage } from '../../../../src/features/builds/internal/build-image
 import { runRepositoryCommand } from '../../../../src/features/checkout/repository-command.ts';
 import { findLeaks, secretsOfAllForms } from '../../../support/secret-values.ts';
 import { createScriptedDocker } from '../../features/builds/scripted-docker.ts';
-import { createApp, diagnose, write } from '../../features/failing-apps.ts';
+import { createApp, diagnose, endedWith, formatDiagnosisOf, write } from '../../features/failing-apps.ts';
 
 /** Removes what agents of all releases remove from a value that they don't know. */
 const maskLikeAgent = (text: string) => text.replace(/(?<=bob:)\w+|(?<=token=)\w+/g, '(removed)');
@@ -73,4 +73,20 @@ it("no part of a build's secret is in such an error if the quoted end of the log
   const output = await failCommand(secret.value, 'printf "%s%07990d" "$TOKEN" 0; exit 1');
   expect(output).toContain('000');
   expect(findLeaks(output, [secret])).toEqual([]);
+});
+
+it('a diagnosis reads the same if a secret is one of its own words', async () => {
+  const app = createApp(endedWith('Container exited with status 1'));
+  const seen = write("KeyError: 'DB_URL'");
+  const expected = await formatDiagnosisOf(app, seen);
+  const ownWords = expected.slice(expected.indexOf('Fix')).match(/[a-z]{4,}/g) ?? [];
+  expect(ownWords).toContain('inherit');
+  expect(await formatDiagnosisOf(app, seen, { secrets: async () => ownWords })).toBe(expected);
+});
+
+it("a diagnosis doesn't quote a password of the app's definition", async () => {
+  const app = createApp({ ...endedWith('Container exited with status 1'), env: { DB_PASSWORD: 'Walnut-Ferry-7' } });
+  const output = JSON.stringify(await diagnose(app, write('Error: Walnut-Ferry-7 was refused')));
+  expect(output).toContain('was refused');
+  expect(output).not.toContain('Walnut');
 });

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { splitCommandLines } from '../../../src/secrets/command-secrets.ts';
-import { redact, redactAll } from '../../../src/secrets/mask.ts';
+import { maskSecrets } from '../../../src/secrets/mask.ts';
 
 /** In these commands, `X` stands for a secret. All other words must stay. */
 const fill = (command: string, secret: string) => command.replaceAll('X', secret);
@@ -22,7 +22,7 @@ it.each([
   'serve -u test -p X',
 ])('removes the same words from a string and an array: %s', (command) => {
   const [text, expected] = [fill(command, 'hunter'), fill(command, '(removed)')];
-  expect(redact({ cmd: text, args: text.split(' ') })).toEqual({ cmd: expected, args: expected.split(' ') });
+  expect(maskSecrets({ cmd: text, args: text.split(' ') })).toEqual({ cmd: expected, args: expected.split(' ') });
 });
 
 it.each([
@@ -43,7 +43,7 @@ it.each([
   'started\nmkdir \\\n  -p data\nredis-cli \\\n  -h cache \\\n  -a X\nls -a data',
   '[\n  "--password",\n  "X"\n]',
 ])('removes only the secret from %s', (text) => {
-  expect(redact(fill(text, 'hunter'))).toBe(fill(text, '(removed)'));
+  expect(maskSecrets(fill(text, 'hunter'))).toBe(fill(text, '(removed)'));
 });
 
 it.each(
@@ -68,7 +68,7 @@ it.each(
     'serve -u "test" -p /hunter',
   ].map((content) => [content]),
 )('leaves no part of the secret in %j', (content) => {
-  expect(JSON.stringify(redact(content))).not.toContain('hunter');
+  expect(JSON.stringify(maskSecrets(content))).not.toContain('hunter');
 });
 
 it.each([
@@ -77,7 +77,7 @@ it.each([
   [['-user not found: please create it', '-user: not found']],
   [['starting mysql', '-plugin loaded x y']],
 ])('keeps the other words of the scripts or lines %j', (lines) => {
-  expect(redact(lines.map((line) => fill(line, 'oidc')))).toEqual(lines.map((line) => fill(line, '(removed)')));
+  expect(maskSecrets(lines.map((line) => fill(line, 'oidc')))).toEqual(lines.map((line) => fill(line, '(removed)')));
 });
 
 it.each([
@@ -90,7 +90,7 @@ it.each([
   'test -p /tmp/f',
 ])('shows a command without a secret as a string and as an array: %s', (cmd) => {
   const app = { cmd, args: cmd.split(' ') };
-  expect(redact(app)).toEqual(app);
+  expect(maskSecrets(app)).toEqual(app);
 });
 
 it.each([
@@ -104,7 +104,7 @@ it.each([
   `serve --token \${key}`,
 ])('shows the script %s, also in a sentence', (script) => {
   const texts = { script, sentence: `unhealthy: \`${script}\`: exited with 1` };
-  expect(redact(texts)).toEqual(texts);
+  expect(maskSecrets(texts)).toEqual(texts);
 });
 
 it.each([
@@ -118,19 +118,19 @@ it.each([
   `\${PW:-hunter}`,
   '"1234"',
 ])('takes %s for a password', (password) => {
-  expect(redact(`sshpass -p ${password} ssh`)).toBe('sshpass -p (removed) ssh');
+  expect(maskSecrets(`sshpass -p ${password} ssh`)).toBe('sshpass -p (removed) ssh');
 });
 
 it('takes a quoted number for a password, whatever the program is', () => {
-  expect(redact('serve -p "1234"')).toBe('serve -p (removed)');
+  expect(maskSecrets('serve -p "1234"')).toBe('serve -p (removed)');
 });
 
 it.each(['/usr/bin/env', '--set', 'MODE=dev'])('removes a whole passphrase that is assigned after %s', (word) => {
-  expect(redact([word, 'DB_PASSWORD=correct horse', 'x'])).toEqual([word, 'DB_PASSWORD=(removed)', 'x']);
+  expect(maskSecrets([word, 'DB_PASSWORD=correct horse', 'x'])).toEqual([word, 'DB_PASSWORD=(removed)', 'x']);
 });
 
 it('removes an argument that looks like a variable, since no shell expands it', () => {
-  expect(redact(['serve', '--password', '$TOP_SECRET'])).toEqual(['serve', '--password', '(removed)']);
+  expect(maskSecrets(['serve', '--password', '$TOP_SECRET'])).toEqual(['serve', '--password', '(removed)']);
 });
 
 it('splits only the lines of a log that may have a secret', () => {
@@ -141,12 +141,12 @@ it('splits only the lines of a log that may have a secret', () => {
 });
 
 it('recognises an option whose name contains a known secret', () => {
-  expect(redact('serve --password hunter', ['password'])).toBe('serve --(removed) (removed)');
+  expect(maskSecrets('serve --password hunter', { known: ['password'] })).toBe('serve --(removed) (removed)');
 });
 
 it('leaves a quoted command whose secret has been removed as it is', () => {
   const content = 'unhealthy: `redis-cli -a (removed)`: exited with 1';
-  expect(redactAll([content], [])).toEqual([{ content, removed: 0 }]);
+  expect(maskSecrets(content)).toBe(content);
 });
 
 it('redacts a command alike as a string and as an array', () => {
@@ -156,7 +156,7 @@ it('redacts a command alike as a string and as an array', () => {
   const commands = fc.array(fc.constantFrom(...programs, ...options, ...values), { maxLength: 8 });
   fc.assert(
     fc.property(commands, (words) => {
-      expect(redact(words.join(' '))).toBe(redact(words).join(' '));
+      expect(maskSecrets(words.join(' '))).toBe(maskSecrets(words).join(' '));
     }),
     { seed: 1, numRuns: 2000 },
   );

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { maskValues, redact } from '../../../src/secrets/mask.ts';
+import { maskSecrets } from '../../../src/secrets/mask.ts';
 
 const escapeBytes = (character: string) => Buffer.from(character).toString('hex').replace(/../g, '%$&');
 const spellings = [
@@ -16,8 +16,8 @@ it('masks a secret with any mix of escaped and unescaped characters', () => {
     fc.property(fc.array(character, { minLength: 4 }), (characters) => {
       const secret = characters.map(([each]) => each).join('');
       const line = `GET:ü%20x_${characters.map(([each, spell]) => spell(each)).join('')}_x%2F`;
-      expect(maskValues(line, [secret])).toBe('GET:ü%20x_(secret)_x%2F');
-      expect(redact(line, [secret])).toBe('GET:ü%20x_(removed)_x%2F');
+      expect(maskSecrets(line, { known: [secret], onlyKnown: true })).toBe('GET:ü%20x_(secret)_x%2F');
+      expect(maskSecrets(line, { known: [secret] })).toBe('GET:ü%20x_(removed)_x%2F');
     }),
   );
 });
@@ -28,9 +28,11 @@ it.each([
   ['50%ab walnut', '50%25ab%20walnut'],
   ['walnut 50%', 'walnut+50%25'],
 ])('masks "%s" as %s', (secret, spelling) => {
-  expect(maskValues(`/hooks/${spelling}/1`, [secret])).toBe('/hooks/(secret)/1');
+  expect(maskSecrets(`/hooks/${spelling}/1`, { known: [secret], onlyKnown: true })).toBe('/hooks/(secret)/1');
 });
 
 it('masks the whole of an encoded secret that contains another', () => {
-  expect(maskValues('?to=user%3Awalnut%40db', ['walnut', 'user:walnut@db'])).toBe('?to=(secret)');
+  expect(maskSecrets('?to=user%3Awalnut%40db', { known: ['walnut', 'user:walnut@db'], onlyKnown: true })).toBe(
+    '?to=(secret)',
+  );
 });

@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest';
 import { DevclusterError } from '#support/errors';
-import { maskValues } from '#support/secrets/mask';
+import { maskSecrets } from '#support/secrets/mask';
 import type { MarathonClient } from '../../../../../src/clients/marathon.ts';
 import { toDefinitions } from '../../../../../src/features/definitions/definition.ts';
 import { labelMaskedFields, labelShellValues } from '../../../../../src/features/definitions/masked-values.ts';
@@ -165,7 +165,11 @@ it("keeps the ids and numbers inside of an event's masked fields", async () => {
 });
 
 it('masks a short value only where it stands alone', () => {
-  expect(maskValues(['abc', 'abcd', 'a wxyz'], ['abc', 'wxyz'])).toEqual(['(secret)', 'abcd', 'a (secret)']);
+  expect(maskSecrets(['abc', 'abcd', 'a wxyz'], { known: ['abc', 'wxyz'], onlyKnown: true })).toEqual([
+    '(secret)',
+    'abcd',
+    'a (secret)',
+  ]);
 });
 
 it.each([

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { DevclusterError } from '../../../src/errors.ts';
-import { redact, redactAll } from '../../../src/secrets/mask.ts';
+import { maskSecrets } from '../../../src/secrets/mask.ts';
 
-const one = (content: unknown, known: string[] = []) => redact(content, known);
+const one = (content: unknown, known: string[] = []) => maskSecrets(content, { known });
 
 /** Every form in which a secret may stand in a bundle. */
 const forms: Record<string, (secret: string) => unknown> = {
@@ -63,9 +63,7 @@ describe('redacted text', () => {
       'in a form: xK9-hidden%21',
       { env: { DB_PASS: 'xK9-hidden!' } },
     ];
-    const redacted = redactAll(contents, []);
-    expect(JSON.stringify(redacted)).not.toContain('hidden');
-    expect(redacted.map(({ removed }) => removed)).toEqual([1, 1, 1]);
+    expect(JSON.stringify(maskSecrets(contents))).not.toContain('hidden');
   });
 
   it("doesn't contain known secrets in any spelling", () => {
@@ -91,6 +89,18 @@ describe('redacted text', () => {
     expect(one(document)).toEqual(document);
   });
 
+  it('is written in one pass, however many secrets it has', () => {
+    const lines = Array.from({ length: 30_000 }, (_, i) => `GET /search?q=a%20b&token=k${1e9 + i}x 200 k${1e9 + i}%78`);
+    const masked = new Set(maskSecrets(lines.join('\n')).split('\n'));
+    expect([...masked]).toEqual(['GET /search?q=a%20b&token=(removed) 200 (removed)']);
+  });
+
+  it.each(['devcluster', 'cluster', 'logs', 'secret', 'name'])('keeps its own words if a secret is "%s"', (secret) => {
+    const content = { name: 'devcluster/shop/web:1', hint: '`devcluster logs /web` shows (secret)' };
+    for (const onlyKnown of [true, false])
+      expect(maskSecrets(content, { known: [secret], onlyKnown })).toEqual(content);
+  });
+
   it('takes time in proportion to its length', () => {
     for (const piece of ['a', 'password', '://', '-p ', 'token=', ' --secret', '"', "-u a:'", 'redis-cli ', '\\'])
       expect(one(piece.repeat(20_000))).toEqual(expect.any(String));
@@ -110,7 +120,7 @@ it.each(['-p 5432', '-p 127.0.0.1:80:8080/tcp', '-p $PORT0', '-u 1000:1000'])(
   'shows %s in a command and in arguments',
   (text) => {
     const app = { cmd: `serve ${text}`, args: ['serve', ...text.split(' ')] };
-    expect(redact(app)).toEqual(app);
+    expect(maskSecrets(app)).toEqual(app);
   },
 );
 
@@ -120,7 +130,7 @@ it.each([
   ['-p', '5432', ['5432']],
   ['--password', '5432', []],
 ])('removes the argument of %s %s with the known secrets %j', (option, value, known) => {
-  expect(redact([option, value], known)).toEqual([option, '(removed)']);
+  expect(maskSecrets([option, value], { known })).toEqual([option, '(removed)']);
 });
 
 it.each([
@@ -131,7 +141,7 @@ it.each([
   'serve --auth-mode basic --token-ttl 30m',
 ])('shows the words after options that take no secret: %s', (text) => {
   const app = { cmd: text, args: text.split(' ') };
-  expect(redact(app)).toEqual(app);
+  expect(maskSecrets(app)).toEqual(app);
 });
 
 it.each([
@@ -151,7 +161,7 @@ it.each([
   '--no-auth --token word',
 ])('removes the last word of %s', (text) => {
   const expected = text.replace(/\S+$/, '(removed)');
-  expect(redact({ cmd: text, args: text.split(' ') })).toEqual({ cmd: expected, args: expected.split(' ') });
+  expect(maskSecrets({ cmd: text, args: text.split(' ') })).toEqual({ cmd: expected, args: expected.split(' ') });
 });
 
 it.each([
@@ -162,13 +172,13 @@ it.each([
   '--auth --ask-pass -p',
 ])('removes the secret after %s', (options) => {
   const text = `serve ${options} Hunter2xyz --port 80; echo Hunter2xyz`;
-  expect(JSON.stringify(redact({ cmd: text, args: text.split(' ') }))).not.toContain('Hunter2');
-  expect(redact(text)).toMatch(/ --port 80; echo /);
+  expect(JSON.stringify(maskSecrets({ cmd: text, args: text.split(' ') }))).not.toContain('Hunter2');
+  expect(maskSecrets(text)).toMatch(/ --port 80; echo /);
 });
 
 it.each(['--no-auth --ask-pass -p ', '--no-cookies --no-auth-cache -u anna:'])(
   'removes the secret after several flags about secrets: %s',
   (options) => {
-    expect(redact(`serve ${options}Hunter2xyz`)).not.toContain('Hunter2');
+    expect(maskSecrets(`serve ${options}Hunter2xyz`)).not.toContain('Hunter2');
   },
 );
