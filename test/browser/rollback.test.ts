@@ -98,7 +98,7 @@ describe.skipIf(noBrowser)('rollbacks in the console', () => {
         ? [path]
         : (await Promise.all(children.map((each) => listLeaves(`${path}/${each}`)))).flat();
     };
-    const znode = (await listLeaves('/marathon')).find((path) => path.includes('private'))!;
+    const znode = (await listLeaves('/marathon/state/apps')).find((path) => path.includes('private'))!;
     await open(`zookeeper/${encodeURIComponent(znode)}`);
     await expectMasked(page.getByRole('region', { name: 'Data' }));
 
