@@ -74,7 +74,7 @@ describe.skipIf(noBrowser)('rollbacks in the console', () => {
     const define = (password: string) => ({
       ...resources,
       instances: 0,
-      cmd: `serve --password ${password}`,
+      cmd: `serve --password ${password} --workers ${password.length}`,
       env: { DB_PASSWORD: password },
       healthChecks: [{ protocol: 'HTTP', path: `/?token=${password}` }],
     });
