@@ -1,5 +1,6 @@
 // Finds any number of values in one pass over a text, by the algorithm of Aho and Corasick. The automaton is built while
 // texts are read, since most texts only visit a few of its states.
+import { groupBy } from '../values/group-by.ts';
 import type { Span } from './spans.ts';
 
 /** Returns the parts of a text that the values cover, in order. Occurrences that overlap are one span. */
@@ -8,16 +9,17 @@ export type ValueFinder = (text: string) => Span[];
 /** A state stands for a prefix that some values share. */
 interface State {
   readonly length: number;
-  readonly values: string[];
-  children?: Map<number, State>;
+  readonly values: readonly string[];
+  /** The states of the longer prefixes. Most states have one value, and so need no map. */
+  next: Map<number, State> | State | undefined;
   /** The state of the prefix's longest proper suffix. It is set at the first visit, and the root has none. */
-  fallback?: State;
+  fallback: State | undefined;
   /** The length of the longest value with which the prefix ends. */
   matchLength: number;
 }
 
 export function createValueFinder(values: Iterable<string>): ValueFinder {
-  const root: State = { length: 0, values: [...new Set(values)].filter(Boolean), matchLength: 0 };
+  const root = createState(0, [...new Set(values)].filter(Boolean));
   if (root.values.length === 0) return () => [];
   return (text) => {
     const spans: Span[] = [];
@@ -35,8 +37,7 @@ export function createValueFinder(values: Iterable<string>): ValueFinder {
 
 function advance(from: State, code: number): State {
   for (let state = from; ; state = state.fallback) {
-    state.children ??= createChildren(state);
-    const child = state.children.get(code);
+    const child = findChild(state, code);
     if (child && !child.fallback) {
       child.fallback = state.fallback ? advance(state.fallback, code) : state;
       child.matchLength ||= child.fallback.matchLength;
@@ -45,15 +46,20 @@ function advance(from: State, code: number): State {
   }
 }
 
+function findChild(state: State, code: number): State | undefined {
+  const { length, values } = state;
+  if (values.length === 1 && values[0]!.charCodeAt(length) !== code) return undefined;
+  state.next ??= values.length === 1 ? createState(length + 1, values) : createChildren(state);
+  return state.next instanceof Map ? state.next.get(code) : state.next;
+}
+
 function createChildren({ length, values }: State): Map<number, State> {
-  const children = new Map<number, State>();
-  for (const value of values) {
-    if (value.length === length) continue;
-    const code = value.charCodeAt(length);
-    const child = children.get(code) ?? { length: length + 1, values: [], matchLength: 0 };
-    children.set(code, child);
-    child.values.push(value);
-    if (value.length === child.length) child.matchLength = child.length;
-  }
-  return children;
+  const longer = values.filter((value) => value.length > length);
+  const groups = groupBy(longer, (value) => value.charCodeAt(length));
+  return new Map([...groups].map(([code, group]) => [code, createState(length + 1, group)]));
+}
+
+function createState(length: number, values: readonly string[]): State {
+  const matchLength = values.some((value) => value.length === length) ? length : 0;
+  return { length, values, next: undefined, fallback: undefined, matchLength };
 }
