@@ -34,7 +34,11 @@ export function isUnresponsive({ services }: Pick<ConsoleNode, 'services'>): boo
 export function createNodeFinder(nodes: readonly TaskNode[], agentNames: ReadonlyMap<string, string>): FindTaskNode {
   return (host, agentId = '') => {
     const atHost = nodes.filter(({ name, address }) => address === host || name === host);
-    return nodes.find(({ name }) => name === agentNames.get(agentId)) ?? (atHost.length === 1 ? atHost[0] : undefined);
+    const node =
+      nodes.find(({ name }) => name === agentNames.get(agentId)) ?? (atHost.length === 1 ? atHost[0] : undefined);
+    // If nodes share an address, a task of an unknown agent may be on any of them.
+    const mayBeSilent = !node && atHost.some(({ isSilent }) => isSilent);
+    return mayBeSilent ? { name: host!, address: host!, down: false, isSilent: true } : node;
   };
 }
 

@@ -160,7 +160,8 @@ export function DefinitionForm({ name, text, kind, action, proposed, fetchLatest
           onSave={(options) => save({ ...overruled, ...options })}
           onReset={reset}
         >
-          {saveError.newId !== undefined && (
+          {/* The link would replace an unsaved definition in New. */}
+          {saveError.newId !== undefined && !drafts.has(`new ${kind}`) && (
             <a href={`#/new?kind=${kind}`} onClick={moveToNew}>
               Create {saveError.newId} as a new {kind}
             </a>

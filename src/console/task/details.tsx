@@ -2,12 +2,13 @@ import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { PodJson } from '#protocols/marathon/pods';
 import type { AppJson, EnvValue, Health, Task } from '#protocols/marathon/types';
-import { redactNamedValue } from '#support/secrets/mask';
-import { redactCheck } from '../../features/diagnosis/check-secrets.ts';
+import { maskSecrets } from '#support/secrets/mask';
+import { maskCheck } from '../../features/definitions/masked-values.ts';
 import { lastCheckFailure } from '../../features/tasks/files.ts';
 import { findNodeName } from '../data/addresses.ts';
 import { isUpToDate } from '../data/coverage.ts';
 import { fileReader, type Sandbox } from '../data/sandbox.ts';
+import { workloads } from '../data/store.ts';
 import { readTaskDefinition } from '../data/versions.ts';
 import { formatDate, formatState } from '../model/format.ts';
 import { selectTaskSettings, type TaskCheck } from '../model/task-versions.ts';
@@ -80,7 +81,7 @@ function Variables({ env }: { env: Readonly<Record<string, EnvValue>> }) {
 function Value({ name, value }: { name: string; value: EnvValue }) {
   const [isRevealed, setRevealed] = useState(false);
   if (typeof value !== 'string') return <>the secret {value.secret}</>;
-  if (isRevealed || redactNamedValue(name, value) === value) return <Breakable>{value}</Breakable>;
+  if (isRevealed || maskSecrets({ name, value }).value === value) return <Breakable>{value}</Breakable>;
   return (
     <button type="button" class="link" onClick={() => setRevealed(true)}>
       Show<span class="unseen"> {name}</span>
@@ -139,9 +140,9 @@ function Check({ check, definition, row, sandbox, result }: CheckProps) {
   return (
     <section>
       <h3>
-        Health check: {check.protocol} {redactCheck(check.subject, definition)}
+        Health check: {check.protocol} {maskCheck(check.subject, definition)}
       </h3>
-      <CheckResult isHealthy={isHealthy} cause={cause && redactCheck(cause, definition)} />
+      <CheckResult taskId={row.id} isHealthy={isHealthy} cause={cause && maskCheck(cause, definition)} />
       <p class="soft">
         Every {check.intervalSeconds} s, up to {check.timeoutSeconds} s for an answer; failures of the first{' '}
         {check.gracePeriodSeconds} s don’t count.
@@ -154,8 +155,18 @@ function readHealth({ live }: TaskRow, result: Health | undefined): boolean | un
   return live && (result?.alive || result?.lastFailure) ? result.alive : undefined;
 }
 
-function CheckResult({ isHealthy, cause }: { isHealthy: boolean | undefined; cause: string | undefined }) {
+function CheckResult({
+  taskId,
+  isHealthy,
+  cause,
+}: {
+  taskId: string;
+  isHealthy: boolean | undefined;
+  cause: string | undefined;
+}) {
   if (isHealthy === undefined) return <p class="soft">{cause || 'There is no result.'}</p>;
   if (!isHealthy) return <p class="condition bad">{cause || 'The check fails.'}</p>;
+  if (workloads.value.some(({ unseenTaskIds }) => unseenTaskIds.includes(taskId)))
+    return <p class="condition unknown">unknown</p>;
   return isUpToDate.value ? <p class="condition good">healthy</p> : <p class="condition checking">checking</p>;
 }
