@@ -1,4 +1,5 @@
 import { effect } from '@preact/signals';
+import { areNodesCurrent } from './data/coverage.ts';
 import { drafts } from './data/drafts.ts';
 import { type Connection, connection } from './data/live.ts';
 import { route } from './data/router.ts';
@@ -13,6 +14,7 @@ import { InternalsPage } from './pages/internals.tsx';
 import { NewPage } from './pages/new.tsx';
 import { NodesPage } from './pages/nodes.tsx';
 import { TaskOutputPage } from './pages/task-output.tsx';
+import { ChangeQuestion } from './parts/change.tsx';
 import { Notices } from './parts/notices.tsx';
 import { Sentence } from './parts/sentence.tsx';
 import { Ago, now } from './parts/time.tsx';
@@ -28,6 +30,7 @@ export function Frame() {
         <ConnectionBar />
       </div>
       <main tabIndex={-1}>{renderPage(route.value)}</main>
+      <ChangeQuestion />
       <Notices />
     </div>
   );
@@ -236,9 +239,7 @@ effect(() => {
 
 /** Says on every page which nodes are down, and what to do. */
 function OutageBar() {
-  const { console: server, cutOff } = connection.value;
-  // The last known state of the nodes may be wrong by now.
-  if (server === 'lost' || cutOff) return null;
+  if (!areNodesCurrent.value) return null;
   const outage = cluster.value && outageOf(cluster.value);
   if (!outage) return null;
   return (

@@ -90,7 +90,7 @@ async function runWithCluster(command: RunContext): Promise<number> {
 }
 
 async function runAttached(context: RunContext): Promise<number> {
-  const { attachToCluster } = await import('../cluster/attach.ts');
+  const { attachToCluster } = await import('../deploying/attach.ts');
   const { cluster, environment } = await attachToCluster(context);
   const { plan, runtime } = cluster;
   const warn = (text: string) => context.progress.warn(text);

@@ -1,11 +1,10 @@
 // Joins what `apps`, `history`, `status` and the agents know about one app or pod. Everything in this file is pure.
 
 import { definitionOf } from '#protocols/marathon/workload';
-import { maskValues } from '#support/secrets/mask';
+import { maskSecrets } from '#support/secrets/mask';
 import type { NodeReport, StatusDocument } from '../../cluster/status.ts';
-import type { WorkloadState } from '../../features/app-state/judge.ts';
 import type { ListedTask } from '../../features/app-state/listing.ts';
-import type { AppState } from '../../features/app-state/state.ts';
+import type { AppState, WorkloadState } from '../../features/app-state/state.ts';
 import { listMounts, type MountSource } from '../../features/definitions/mounts.ts';
 import type { AppVersion } from '../../features/versions/history.ts';
 import type { AppVolume } from '../../features/volumes/app-volumes.ts';
@@ -57,7 +56,10 @@ export function summarizeAppStatus(inputs: AppStatusInputs): AppStatus {
     ...listed,
     tasks,
     ...commits,
-    ...maskValues({ ...(image && { image }), mounts: listMounts({ ...definitionOf(row.state.workload) }) }, secrets),
+    ...maskSecrets(
+      { ...(image && { image }), mounts: listMounts({ ...definitionOf(row.state.workload) }) },
+      { known: secrets, onlyKnown: true },
+    ),
     volumes,
     unknown: listUnknowns(inputs),
   };

@@ -1,4 +1,4 @@
-import type { AppInfo, EnvValue } from '#protocols/marathon/types';
+import type { AppInfo } from '#protocols/marathon/types';
 import { shortId } from '#protocols/marathon/workload';
 import { startsOf } from '../../features/diagnosis/past-ends.ts';
 import './task.css';
@@ -10,7 +10,7 @@ import { formatState } from '../model/format.ts';
 import { formatRoute, type TaskView, taskViews } from '../model/routes.ts';
 import type { TaskRow } from '../model/tasks.ts';
 import { ActionButton } from '../parts/action-button.tsx';
-import { performAfterClick } from '../parts/notices.tsx';
+import { performChange } from '../parts/change.tsx';
 import { onDemand } from '../parts/on-demand.tsx';
 import { Tabs } from '../parts/tabs.tsx';
 import { Details, Environment } from './details.tsx';
@@ -29,7 +29,6 @@ interface TaskPanelProps {
   view: TaskView;
   /** undefined for pods. */
   app: AppInfo | undefined;
-  env: Readonly<Record<string, EnvValue>>;
 }
 
 const titles: Readonly<Record<TaskView, string>> = {
@@ -41,7 +40,7 @@ const titles: Readonly<Record<TaskView, string>> = {
   shell: 'Shell',
 };
 
-export function TaskPanel({ appId, row, starts, view, app, env }: TaskPanelProps) {
+export function TaskPanel({ appId, row, starts, view, app }: TaskPanelProps) {
   const views = taskViews.filter((each) => each !== 'shell' || row.state === 'TASK_RUNNING');
   return (
     <section class="panel filling" aria-label={`Task ${row.name}`}>
@@ -61,16 +60,18 @@ export function TaskPanel({ appId, row, starts, view, app, env }: TaskPanelProps
             class="button small"
             title="Ends the task, and starts another one in its place"
             onClick={() =>
-              performAfterClick(`Restart ${row.name}`, `${row.name} is being restarted`, (force) =>
-                killTask(appId, row.id, force),
-              )
+              performChange(`${row.name} is being restarted`, {
+                question: `Restart ${row.name}?`,
+                action: 'Restart',
+                send: (force) => killTask(appId, row.id, force),
+              })
             }
           >
             Restart this task
           </ActionButton>
         )}
       </header>
-      <View appId={appId} row={row} view={view} app={app} env={env} />
+      <View appId={appId} row={row} view={view} app={app} />
     </section>
   );
 }
@@ -93,14 +94,17 @@ function StartSelector({ appId, row, starts, view }: Pick<TaskPanelProps, 'appId
   );
 }
 
-function View({ appId, row, view, app, env }: Omit<TaskPanelProps, 'starts'>) {
-  if (view === 'environment') return <Environment env={env} task={row} />;
+function View({ appId, row, view, app }: Omit<TaskPanelProps, 'starts'>) {
+  if (view === 'environment') return <Environment key={row.id} appId={appId} row={row} />;
   if (view === 'resources') return <Resources task={row} />;
-  if (view === 'details') return <Details row={row} app={app} task={app?.tasks?.find(({ id }) => id === row.id)} />;
   if (view === 'shell') return <Shell key={row.id} taskId={row.id} />;
-  if (row.agentId === undefined || frameworkId.value === undefined)
-    return <p class="empty">It has no place on a node yet ({formatState(row.state)}).</p>;
-  const sandbox = sandboxOf(row.agentId, frameworkId.value, row.executorId, row.folder);
+  const framework = frameworkId.value;
+  const sandbox = row.agentId && framework ? sandboxOf(row.agentId, framework, row.executorId, row.folder) : undefined;
+  if (view === 'details') {
+    const task = app?.tasks?.find(({ id }) => id === row.id);
+    return <Details key={row.id} appId={appId} row={row} task={task} sandbox={sandbox} />;
+  }
+  if (!sandbox || !framework) return <p class="empty">It has no place on a node yet ({formatState(row.state)}).</p>;
   if (view === 'files') return <Files key={row.id} sandbox={sandbox} />;
-  return <Output key={row.id} app={appId} task={row.id} framework={frameworkId.value} sandbox={sandbox} />;
+  return <Output key={row.id} app={appId} task={row.id} framework={framework} sandbox={sandbox} />;
 }

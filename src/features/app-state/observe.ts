@@ -26,7 +26,8 @@ import type { FindTaskNode } from '../diagnosis/lost-nodes.ts';
 import type { PodVersionCache } from '../diagnosis/pod-versions.ts';
 import type { Incident } from '../incidents/types.ts';
 import { diagnoseWorkloads } from './diagnose.ts';
-import { judgeWorkload, type WorkloadState } from './judge.ts';
+import { judgeWorkload } from './judge.ts';
+import type { WorkloadState } from './state.ts';
 
 /** What an observation needs of a `Destination`. */
 export interface AppSource extends EvidenceSource {
@@ -86,19 +87,25 @@ const probeTimeoutMs = { whileAllRun: 5000, withLostNode: 1000 };
 /** Lists the nodes whose tasks can't report to Marathon, because their agent isn't ready, or no master leads. */
 async function findSilentNodes({ nodes }: ClusterPlan, lost: LostNodes): Promise<string[]> {
   const timeoutMs = probeTimeoutMs[lost.size > 0 ? 'withLostNode' : 'whileAllRun'] * readCpuContention();
-  const probeAll = (component: Component) =>
-    Promise.all(
-      nodes.flatMap((node) =>
-        servicesOf(node)
-          .filter((service) => service.component === component)
-          .map(async (service) => ({
-            name: node.name,
-            health: lost.has(node.name) ? undefined : await probe(service, node, { timeoutMs }),
-          })),
-      ),
+  const probeAll = (component: Component, skipped: ReadonlySet<string>) =>
+    nodes.flatMap((node) =>
+      servicesOf(node)
+        .filter((service) => service.component === component)
+        .map(async (service) => ({
+          name: node.name,
+          health: skipped.has(node.name) ? undefined : await probe(service, node, { timeoutMs }),
+        })),
     );
-  const [agents, masters] = await Promise.all([probeAll('mesos-agent'), probeAll('mesos-master')]);
-  const hasLeader = masters.some(({ health }) => health?.ready && health.leader);
+  // An upstream master outlives its node's agent. A partitioned one believes for a while that it still leads.
+  const leaders = probeAll('mesos-master', new Set(lost.partitioned)).map(async (master) => {
+    const { health } = await master;
+    if (!health?.ready || !health.leader) throw new Error("It doesn't lead");
+    return true;
+  });
+  const [agents, hasLeader] = await Promise.all([
+    Promise.all(probeAll('mesos-agent', lost)),
+    Promise.any(leaders).catch(() => false),
+  ]);
   return agents.filter(({ health }) => !hasLeader || !health?.ready).map(({ name }) => name);
 }
 
