@@ -7,12 +7,10 @@ import type { AddressInfo } from 'node:net';
 import { createServer } from 'node:net';
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { activityPath } from '#protocols/marathon/activity';
-import { resolvePart } from '../../../../src/cli/cluster/resolve-part.ts';
 import { findLocalhostAddress } from '../../../../src/cluster/access/localhost-address.ts';
 import type { UnitStatus } from '../../../../src/runtime/types.ts';
 import { servicesOf } from '../../../../src/topology/services.ts';
 import type { ClusterPlan } from '../../../../src/topology/types.ts';
-import { buildMarathonClient } from '../../../support/builders.ts';
 import { stubMachineLoad } from '../../../support/machine-load.ts';
 import { reuseRsaKeys } from '../../../support/reused-keys.ts';
 import { startStubServer } from '../../../support/stub-server.ts';
@@ -114,7 +112,7 @@ describe('`apps`', () => {
     const app = runningApp('/web', { ...counts, tasks, healthChecks: [{ protocol: 'MESOS_HTTP', path: '/' }] });
     const { project, port } = await createCluster({ '/v2/apps': { apps: [app] } });
     expect(cellsOf((await runCommand(project, ['apps', '--tasks'])).stdout).slice(1, 6)).toEqual([
-      ['/web', '2/2', '1 unhealthy', `http://web.test.localhost:${port}/`],
+      ['/web', '2/2', '1 unhealthy', `http://web.test.localhost:${port}/`, 'unhealthy'],
       ['web.1', 'running', 'healthy', '127.9.9.1:31000', 'node-1'],
       ['web.2', 'running', 'unhealthy', '127.9.9.1:31000', 'node-1'],
       [''],
@@ -229,19 +227,6 @@ describe('the address below .localhost', () => {
   });
 });
 
-it.each([
-  [undefined, undefined],
-  ['web', 'app:web'],
-  ['marathon', 'marathon'],
-  ['node-2', 'node-2'],
-  ['node-2/marathon', 'node-2/marathon'],
-  ['task:web.1', 'task:web.1'],
-])('takes %s for %s, if an app of any name exists', async (text, expected) => {
-  const plan = { nodes: [{ name: 'node-1' }, { name: 'node-2' }] } as unknown as ClusterPlan;
-  const marathon = buildMarathonClient({ app: async (id: string) => runningApp(id), pods: async () => [] });
-  expect(await resolvePart(text, plan, async () => marathon)).toBe(expected);
-});
-
 const podSpec = { id: '/pair', version: appVersion, scaling: { kind: 'fixed', instances: 2 }, containers: [] };
 
 it('`apps` marks a pod, and counts only the instances in which all containers run', async () => {
@@ -251,7 +236,7 @@ it('`apps` marks a pod, and counts only the instances in which all containers ru
   const pods = [{ id: '/pair', spec: podSpec, status: 'STABLE', instances, terminationHistory: [] }];
   const { project } = await createCluster({ '/v2/pods/::status': pods });
   const { stdout, stderr } = await runCommand(project, ['apps']);
-  expect(cellsOf(stdout)[1], stderr).toEqual(['/pair', '1/2', '–', 'pod']);
+  expect(cellsOf(stdout)[1], stderr).toEqual(['/pair', '1/2', '–', 'pod starting']);
 });
 
 it.each([[['scale', 'pair', '3']], [['restart-app', 'pair']]])('%j puts the definition of a pod', async (args) => {

@@ -33,7 +33,10 @@ const database = createApp('/db');
 async function createCluster(upstream: readonly Component[], apps: object[] = []) {
   const project = await createProject();
   const [ownRequests, changes]: [string[], string[]] = [[], []];
-  const respond = respondWith({ '/v2/apps': { apps } });
+  const respond = respondWith({
+    '/v2/apps': { apps },
+    '/v2/info': { version: '1.11.24', marathon_config: { mesos_role: 'marathon' } },
+  });
   const url = await startStubServer((path, method) => {
     if (method !== 'GET') changes.push(`${method} ${path}`);
     if (!path.startsWith('/devcluster/')) return respond(path);

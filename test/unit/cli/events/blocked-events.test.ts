@@ -41,7 +41,7 @@ it('prints each name that was blocked within --since once', async () => {
 });
 
 it("leaves blocked names out of one app's history", async () => {
-  const { exitCode, listEvents } = await startEvents('--since', '1h', '--app', 'web');
+  const { exitCode, listEvents } = await startEvents('--since', '1h', '--app', '/web');
   expect(await exitCode).toBe(exitCodes.ok);
   expect(listEvents()).toEqual([]);
 });
