@@ -1,6 +1,10 @@
 // Isolated clusters in an engine of their own, whose machine has a mock of production and no other way out.
+import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { connect as connectSocket, createServer } from 'node:net';
+import { basename, dirname, join } from 'node:path';
+import { pipeline } from 'node:stream';
+import { withResolvers } from '#support/async/promises';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { StatusDocument } from '../../src/cluster/status.ts';
 import { connectScript, nameserver, readOutcomes, startMockProduction } from '../support/mock-production.ts';
@@ -48,6 +52,35 @@ async function denyNetfilter({ socketPath }: OwnEngine): Promise<void> {
   const [profile, settings] = [join(dirname(socketPath), 'seccomp.json'), join(dirname(socketPath), 'daemon.json')];
   await writeFile(profile, JSON.stringify({ defaultAction: 'SCMP_ACT_ALLOW', syscalls }));
   await writeFile(settings, JSON.stringify({ 'seccomp-profile': profile }));
+}
+
+/** Starts a proxy before the engine, which can hold back the router's start. Each start begins with a request to create it. */
+async function startRouterDelay(engine: OwnEngine) {
+  let released: Promise<void> = Promise.resolve();
+  const socketPath = join(dirname(engine.socketPath), 'delay.sock');
+  const server = createServer({ allowHalfOpen: true }, (client) => {
+    const delay = async function* (chunks: AsyncIterable<Buffer>) {
+      for await (const chunk of chunks) {
+        if (/\/containers\/create\?name=\S+-router\b/.test(String(chunk))) await released;
+        yield chunk;
+      }
+    };
+    const daemon = connectSocket({ path: engine.socketPath, allowHalfOpen: true });
+    pipeline(client.iterator({ destroyOnReturn: false }), delay, daemon, (error) => error && daemon.destroy());
+    daemon.on('error', () => client.destroy()).pipe(client.on('error', () => {}).once('close', () => daemon.destroy()));
+  });
+  await once(server.listen(socketPath), 'listening');
+  onTestFinished(() => void server.close());
+  return {
+    socketPath,
+    /** @returns a function that lets the router start */
+    hold() {
+      const { promise, resolve } = withResolvers();
+      released = promise;
+      onTestFinished(() => resolve());
+      return resolve;
+    },
+  };
 }
 
 /** @param socketPath the engine's, or that of a proxy before it */
@@ -135,6 +168,52 @@ describe.skipIf(none)('an isolated cluster', () => {
 
     await workspace.spawn('down', '--yes', '--json').json();
     expect(await listClusterObjects(workspace.cluster, docker)).toEqual([]);
+  });
+
+  it('starts its nodes without the router, but no task', async () => {
+    const engine = await startEngineBesideProduction();
+    const delay = await startRouterDelay(engine);
+    const { workspace, docker, containerPath, up, fetchPage } = await openProject(engine, delay.socketPath);
+    const [node, router] = [containerPath('node-1'), containerPath('router')];
+    const runOnNode = (...command: string[]) => docker.exec(basename(node), command);
+    let starts = 1;
+    /** Marathon relaunches the stored app, which only starts after `startRouter`. */
+    const expectTaskToWait = async (startRouter: () => unknown) => {
+      const readLog = async () => {
+        const { json } = await docker.call<{ State?: { StartedAt: string } }>('GET', `${node}/json`);
+        const since = Date.parse(json.State?.StartedAt ?? '') / 1000;
+        return (await docker.call<string>('GET', `${node}/logs?stdout=1&stderr=1&since=${since}`)).json;
+      };
+      await expect.poll(readLog).toContain('a task waits for the router');
+      expect(await runOnNode('node', '-e', connectScript, 'tcp:192.0.2.10:5432')).toBe('EHOSTUNREACH\n');
+      expect(await runOnNode('sh', '-c', 'cat /proc/[0-9]*/cmdline')).not.toContain('data/starts');
+      await startRouter();
+      starts++;
+      await expect.poll(() => fetchPage(store.id)).toBe('started\n'.repeat(starts));
+    };
+    const expectCommandToWait = async (run: () => PromiseLike<{ code: number | null }>) => {
+      const release = delay.hold();
+      const command = Promise.resolve(run());
+      await expectTaskToWait(async () => {
+        release();
+        expect((await command).code).toBe(0);
+      });
+    };
+    expect((await up(undefined)).code).toBe(0);
+
+    await workspace.spawn('stop', '--json').json();
+    await expectCommandToWait(() => workspace.spawn('start'));
+
+    await workspace.spawn('down', '--keep-data', '--json').json();
+    await expectCommandToWait(() => up(undefined));
+
+    const restartDocker = () => engine.stop().then(engine.start);
+    for (const restart of [() => docker.call('POST', `${node}/restart`), restartDocker]) {
+      await docker.call('POST', `${router}/update`, { RestartPolicy: { Name: 'no' } });
+      await docker.call('POST', `${router}/stop`);
+      await restart();
+      await expectTaskToWait(() => docker.call('POST', `${router}/start`));
+    }
   });
 
   it('stays closed after a killed node, a stop and a restart of Docker', { tags: ['release'] }, async () => {

@@ -8,13 +8,13 @@ import type { ClusterPlan, NodePlan, UnitPlan } from '../../topology/types.ts';
 import type { StatePaths } from '../paths.ts';
 import { openAgentStorage } from './agent-volume.ts';
 import { isContainerAlive } from './cluster-containers.ts';
-import { type ContainerContext, hasHolder, holderContainer, unitContainer } from './container-specs.ts';
+import { type ContainerContext, hasHolder, holderContainer, isHost, unitContainer } from './container-specs.ts';
 import type { DockerEngine } from './engine/engine.ts';
 import { startError } from './engine/errors.ts';
 import type { ImageOptions } from './images/embedded-image.ts';
 import { ensureEmbeddedImage } from './images/ensure-embedded.ts';
 import { inspectContainer } from './inspect-container.ts';
-import { type Holder, startContainer, stopOrphanedTasks } from './lifecycle.ts';
+import { type Holder, startContainer, stopForGood, stopOrphanedTasks } from './lifecycle.ts';
 import { routerContainer, startRouter, updateRouter } from './network/router.ts';
 import { fillProgramsVolume } from './programs.ts';
 import { readUnhashedFiles } from './secrets.ts';
@@ -96,14 +96,22 @@ export async function startUnit(runtimeState: DockerRuntimeState, plan: ClusterP
   try {
     if (agent?.engine === 'mesos') await engine.with((docker) => stopOrphanedTasks(docker, plan, node));
     if (agent) await engine.with((docker) => keepAgentFolder(docker, context, node));
-    await engine.with((docker) => startContainer(docker, spec, expectedExits, { holder, router }));
+    // The embedded agent holds its tasks until the router responds. Upstream programs know nothing of the router.
+    const options = { holder, ...(!isHost(unit) && { router }) };
+    await engine.with((docker) => startContainer(docker, spec, expectedExits, options));
+    await router.catch(async (error: unknown) => {
+      // If Docker ignores the gateway, commands on the node would reach everything.
+      expectedExits.add(spec.name);
+      await engine.with((docker) => stopForGood(docker, spec.name));
+      throw error;
+    });
   } catch (error) {
     throw startError(error, `${unit.id} (${spec.options.Image})`);
   }
 }
 
 /**
- * Resolves once the list of an isolated cluster is in force. No node starts before that, since it may start tasks at once.
+ * Resolves once the list of an isolated cluster is in force.
  * @throws DevclusterError CANNOT_ISOLATE
  */
 export async function ensureRouter(runtimeState: DockerRuntimeState, plan: ClusterPlan): Promise<void> {

@@ -70,5 +70,5 @@ export interface RouterStatus {
   problem?: string;
 }
 
-/** The port of the router's HTTP server, which only the cluster's own containers reach. */
+/** The port of the router's HTTP server, which only the cluster's own containers reach. It opens once the list is in force. */
 export const routerPort = 8124;

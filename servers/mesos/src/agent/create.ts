@@ -26,6 +26,7 @@ import { chownTree, createUserResolver } from './processes/users.ts';
 import { detectAgentResources } from './resources.ts';
 import { createFetchLookup } from './sandbox/fetch-lookup.ts';
 import { readRouteSettings } from './sandbox/fetch-route.ts';
+import { waitForRouter } from './tasks/router-wait.ts';
 import { createFetcher, fetcherCacheBytes } from './sandbox/fetcher.ts';
 import { createSandboxGc, type SandboxGc } from './sandbox/gc.ts';
 import { createOutputBudget } from './sandbox/output-budget.ts';
@@ -112,7 +113,7 @@ function createTools({ context, flags, scope, resources }: AgentBase): TaskTools
   const taskNames = readTaskNameResolution(context.env);
   const namesView = taskNames && openNamesView(taskNames, { folder: join(metaFolder, 'names'), path, log });
   scope.defer(() => namesView?.close());
-  const { blockedNames } = readServerSettings(context.env);
+  const { blockedNames, routerUrl } = readServerSettings(context.env);
   const fetcher = createFetcher({
     // An agent that is a local process asks the machine's nameservers, which block nothing.
     ...(blockedNames && !taskNames && { lookup: createFetchLookup(blockedNames, { host: flags.ip, port: 53 }) }),
@@ -140,6 +141,7 @@ function createTools({ context, flags, scope, resources }: AgentBase): TaskTools
     // The upstream agent's checks use 127.0.0.1. Here a task may also listen only on its node's own address.
     prober: createTaskProber({ hosts: ['127.0.0.1', flags.ip], network, clock }),
     fetcher,
+    waitForRouter: (signal) => waitForRouter(routerUrl, log, signal),
     resolveSecret: createSecretResolver(flags.secretsDir, resolvedSecrets),
     resolvedSecrets,
     workDir: flags.workDir,

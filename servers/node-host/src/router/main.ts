@@ -10,7 +10,7 @@ import { createLogStream } from '../host/stream-log.ts';
 import { readProgramSpec } from '../program-spec.ts';
 import { openJournal } from './journal.ts';
 import { connectToKernel } from './kernel.ts';
-import { startRefusalLog } from './refusals.ts';
+import { createRefusalLog } from './refusals.ts';
 import { startRouter } from './router.ts';
 import { readSettingsInForce, watchRequests, writeSettingsInForce } from './settings-files.ts';
 
@@ -34,7 +34,7 @@ async function runRouter(args: readonly string[]): Promise<void> {
   const { settingsFolder } = spec;
   const first = { ...spec, ...(settingsFolder && readSettingsInForce(settingsFolder)) };
   const journal = openJournal(spec.journalFile, bootId() ?? '');
-  const refusals = await startRefusalLog(first, { scope, log });
+  const refusals = createRefusalLog(first, { scope, log });
   const router = await startRouter(first, { kernel, journal, refusals, scope, log });
   const reportSettings = (settings: RouterSettings) => {
     if (settingsFolder) writeSettingsInForce(settingsFolder, settings);

@@ -16,6 +16,8 @@ export interface RefusalLog {
   /** Is called at most once a second for each client, host and port. */
   record(refusal: Refusal): void;
   applySettings(settings: RouterSettings): void;
+  /** Opens the router's port. Agents start tasks once it responds, so the list must be in force by then. */
+  listen(): Promise<void>;
 }
 
 /** A master forgets the tasks that have ended, so the waiting refusals are attributed this often in any case. */
@@ -26,10 +28,10 @@ const masterTimeoutMs = 2000;
 /** The log gets at most this many refusals in each interval, since an app may retry for days. */
 const logLimit = { lines: 20, intervalMs: 60_000 };
 
-export async function startRefusalLog(
+export function createRefusalLog(
   spec: RouterSettings & Pick<RouterSpec, 'address'>,
   { scope, log, port = routerPort }: { scope: Scope; log: Logger; port?: number },
-): Promise<RefusalLog> {
+): RefusalLog {
   let settings: RouterSettings = spec;
   const refusals = createRefusalList(settings);
   const logged = new Set<string>();
@@ -59,8 +61,8 @@ export async function startRefusalLog(
     response.writeHead(200, { 'Content-Type': 'application/json' }).end(body);
   });
   scope.defer(() => void server.close().closeAllConnections());
-  await new Promise<void>((resolve, reject) => server.once('error', reject).listen(port, spec.address, resolve));
   return {
+    listen: () => new Promise((resolve, reject) => server.once('error', reject).listen(port, spec.address, resolve)),
     record(refusal) {
       if (isNodesLookup(settings, refusal)) return;
       refusals.add(refusal, Date.now());

@@ -1,4 +1,4 @@
-// Starts the router: it installs its rules, and only then becomes the gateway of the cluster's network.
+// Starts the router: it installs its rules, only then becomes the gateway of the cluster's network, and opens its port last.
 import { readFileSync } from 'node:fs';
 import { hostGatewayName, type RouterSettings, type RouterSpec } from '#protocols/devcluster/router';
 import type { Scope } from '#support/async/scope';
@@ -55,6 +55,7 @@ export async function startRouter(spec: RouterSpec, dependencies: RouterDependen
   const deviceIndex = Number(readFile(`/sys/class/net/${route.device}/ifindex`));
   for (const message of encodeTakeover(spec, deviceIndex))
     await kernel.send('route', message).catch(explainFailure("the router's address"));
+  await refusals.listen();
   scheduleMaintenance(firewall, dependencies);
   return { applySettings };
 }

@@ -14,6 +14,8 @@ export interface TaskTools {
   commands: CommandLauncher;
   prober: TaskProber;
   fetcher: Fetcher;
+  /** Resolves once an isolated cluster's list is in force, and at once in other clusters. */
+  waitForRouter(signal: AbortSignal): Promise<void>;
   resolveSecret: ResolveSecret;
   /** The secret values that tasks were given. A task keeps its value when the secret is changed or removed. */
   resolvedSecrets: ReadonlySet<string>;
@@ -27,7 +29,7 @@ export interface TaskTools {
 }
 
 /**
- * Creates the sandbox and fetches the task's files.
+ * Creates the sandbox and fetches the task's files. Every task and executor begins here, so here it waits for the router.
  * @param volumes adds the task's volumes before its URIs are fetched
  * @returns the sandbox's owner, if that isn't the agent's own user
  * @throws Error with a message for the task's status
@@ -40,6 +42,7 @@ export async function prepareSandbox(
 ): Promise<{ uid: number; gid: number } | undefined> {
   const { directory, command } = spec;
   await spec.makeSandbox();
+  await tools.waitForRouter(signal);
   const user = await tools.userIds(spec.user, signal).catch((error) => {
     // A framework's own user may exist only where the framework runs.
     if (command.user !== undefined || signal.aborted) throw error;

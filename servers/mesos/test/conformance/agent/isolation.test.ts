@@ -1,5 +1,8 @@
-// The agent of an isolated cluster starts no container in a network that leads past the router.
-import { afterEach, beforeEach, expect, test } from 'vitest';
+// The agent of an isolated cluster starts no task before the router, and none in a network that leads past it.
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { dockerLabels } from '#protocols/devcluster/docker-labels';
 import { encodeServerSettings, type ServerSettings } from '#protocols/devcluster/server-settings';
 import { type FakeDocker, startFakeDocker } from '#test/support/fake-docker';
@@ -7,8 +10,23 @@ import { commandTask, framework, type Scene, setScene } from './harness.ts';
 
 let docker: FakeDocker;
 let scene: Scene;
+let router: Awaited<ReturnType<typeof startRouter>>;
+
+/** Resets every request until `isReady` is set. */
+async function startRouter() {
+  const state = { isReady: true, resets: 0 };
+  const server = createServer((request, response) => {
+    if (state.isReady) return void response.writeHead(404).end();
+    state.resets++;
+    request.socket.resetAndDestroy();
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close().closeAllConnections());
+  return Object.assign(state, { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` });
+}
 
 beforeEach(async () => {
+  router = await startRouter();
   docker = await startFakeDocker();
   docker.address = '127.0.0.1';
   docker.add('node');
@@ -37,7 +55,7 @@ afterEach(async () => {
   await docker.close();
 });
 
-const startAgent = (settings: Partial<ServerSettings> = { routerUrl: 'http://router.invalid' }) =>
+const startAgent = (settings: Partial<ServerSettings> = { routerUrl: router.url }) =>
   scene.start(
     { containerizers: 'docker,mesos', docker_socket: docker.socketPath },
     encodeServerSettings({ cluster: 'shop', node: 'node-1', network: 'shop', nodeContainer: 'node', ...settings }),
@@ -94,4 +112,23 @@ test("a cluster that isn't isolated starts a task in any network, without lookin
   launchIn('open');
   await scene.master.update('web', 'TASK_RUNNING');
   expect(docker.requests.filter((request) => request.startsWith('GET /networks'))).toEqual([]);
+});
+
+test('a task gets its container once the router responds', async () => {
+  router.isReady = false;
+  await startAgent();
+  launchIn('bridge');
+  await expect.poll(() => router.resets).toBeGreaterThan(2);
+  expect(listCreations()).toEqual([]);
+  router.isReady = true;
+  await scene.master.update('web', 'TASK_RUNNING');
+});
+
+test('a command that waits for the router can be killed before it has run', async () => {
+  router.isReady = false;
+  await startAgent();
+  scene.master.launch('job', 'true');
+  await expect.poll(() => router.resets).toBeGreaterThan(2);
+  scene.master.kill('job');
+  expect((await scene.master.update('job', 'TASK_KILLED')).reason).toBe('REASON_TASK_KILLED_DURING_LAUNCH');
 });

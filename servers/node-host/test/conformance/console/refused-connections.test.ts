@@ -7,7 +7,7 @@ import { createScope } from '#support/async/scope';
 import { httpJson } from '#support/http/client';
 import { noLogger } from '#support/logging/logger';
 import { freePorts } from '#test/support/free-ports';
-import { startRefusalLog } from '../../../src/router/refusals.ts';
+import { createRefusalLog } from '../../../src/router/refusals.ts';
 import { cleanUp, cleanUps, startConsole, startMarathon, startService } from './harness.ts';
 
 afterEach(cleanUp);
@@ -30,7 +30,8 @@ async function startRouter(host: string): Promise<string> {
     nodes,
     masters: masters.map(({ address }) => `http://${address}`),
   };
-  const refusals = await startRefusalLog(spec, { scope, log: noLogger, port });
+  const refusals = createRefusalLog(spec, { scope, log: noLogger, port });
+  await refusals.listen();
   refusals.record({ client: '10.0.0.11', host, port: 443, protocol: 'tcp' });
   return `http://127.0.0.1:${port}`;
 }

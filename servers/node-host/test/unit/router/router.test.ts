@@ -11,7 +11,7 @@ const files: Record<string, string> = {
 };
 
 /** @returns the subsystems that the router has sent requests to, and its error */
-async function startWithKernel(refusedPart: 'netfilter' | 'log') {
+async function startWithKernel(refusedPart?: 'netfilter' | 'log') {
   const requests = new Set<string>();
   const refuseIf = async (isRefused: boolean) => {
     if (isRefused) throw new Error('Operation not supported');
@@ -30,7 +30,7 @@ async function startWithKernel(refusedPart: 'netfilter' | 'log') {
   const dependencies = {
     kernel,
     journal: { earlier: [], save: () => {} },
-    refusals: { record: () => {}, applySettings: () => {} },
+    refusals: { record: () => {}, applySettings: () => {}, listen: async () => void requests.add('port') },
     scope,
     log: createLogger(() => {}, 'router'),
     readFile: (path: string) => files[path]!,
@@ -43,4 +43,8 @@ it.each([
   ['log', /refuses nfnetlink_log: Operation not supported$/],
 ] as const)("doesn't become the gateway if the kernel refuses its %s", async (part, error) => {
   expect(await startWithKernel(part)).toEqual({ error: expect.stringMatching(error), requests: ['netfilter'] });
+});
+
+it('opens its port only after it has its rules and is the gateway', async () => {
+  expect((await startWithKernel()).requests).toEqual(['netfilter', 'route', 'port']);
 });

@@ -21,6 +21,7 @@ import {
   startUnit,
   updateExistingRouter,
 } from '../../../../../src/runtime/docker/units.ts';
+import { withResolvers } from '#support/async/promises';
 import { statePaths } from '../../../../../src/runtime/paths.ts';
 import type { Runtime } from '../../../../../src/runtime/types.ts';
 import { makePlan } from '../../../../../src/topology/plan.ts';
@@ -126,10 +127,10 @@ it('reaches an isolated cluster without published ports, or refuses it', () => {
   expect(() => adaptRoute('published', { isIsolated: true, publish: '0.0.0.0' })).toThrow('network.publish');
 });
 
-function planIsolatedCluster(allowed: string[], more: RawConfig = {}): ClusterPlan {
+function planIsolatedCluster(allowed: string[], more: RawConfig = {}, engine: ClusterPlan['engine'] = 'embedded'): ClusterPlan {
   const config = applyDefaults({ nodes: 1, network: { allowed, resolvers: ['192.0.2.53'] }, ...more }, 'test');
   const allocation = { ...makeAllocation(config), subnet: '10.9.0.0/24' };
-  return makePlan({ config, allocation, runtime: 'docker', engine: 'embedded' });
+  return makePlan({ config, allocation, runtime: 'docker', engine });
 }
 
 it("lets Mesos-DNS ask the router instead of each nameserver that the router reaches, also for the user's zones", () => {
@@ -210,16 +211,32 @@ describe("the router's container", () => {
   const plan = planIsolatedCluster(['db']);
   const unit = plan.nodes[0]!.units[0]!;
 
-  it('runs before a node starts', async () => {
+  const node = 'devcluster-test-node-1';
+
+  it('starts beside a node host', async () => {
     const { state, events } = createContainerEngine({});
-    await Promise.all([startUnit(state, plan, unit), ensureRouter(state, plan)]);
-    expect(events).toEqual([`start ${router}`, 'start devcluster-test-node-1']);
+    const { promise, resolve: finishRouterStart } = withResolvers();
+    state.routerStart = promise;
+    const started = startUnit(state, plan, unit);
+    await expect.poll(() => events).toEqual([`start ${node}`]);
+    finishRouterStart();
+    await started;
   });
 
-  it.each([0, 2])("keeps nodes from starting if it can't enforce the list (empty logs: %i)", async (emptyReads) => {
+  it.each([0, 2])("stops the node host if it can't enforce the list (empty logs: %i)", async (emptyReads) => {
     const { state, events } = createContainerEngine({ problem: 'Docker ignores the gateway' }, emptyReads);
     await expect(startUnit(state, plan, unit)).rejects.toMatchObject(cannotIsolate(/Docker ignores the gateway$/));
-    expect(events).toEqual([`start ${router}`, `stop ${router}`, 'restart no']);
+    expect(events).toEqual(expect.arrayContaining([`stop ${router}`]));
+    expect(events.slice(-2)).toEqual([`stop ${node}`, 'restart no']);
+  });
+
+  it("keeps an upstream agent from starting if it can't enforce the list", async () => {
+    const { state, events } = createContainerEngine({ problem: 'Docker ignores the gateway' });
+    const upstreamPlan = planIsolatedCluster(['db'], {}, 'mesos');
+    const agent = upstreamPlan.nodes[0]!.units.find(({ services }) => services[0]?.component === 'mesos-agent')!;
+    const services = agent.services.map(({ container: _, ...service }) => ({ ...service, files: [] }));
+    await expect(startUnit(state, upstreamPlan, { ...agent, services })).rejects.toMatchObject(cannotIsolate(/gateway$/));
+    expect(events.filter((event) => event.includes('mesos-agent'))).toEqual([]);
   });
 
   /** Creates an engine with a router that has the list `[db]`. One of 0.13.0 has another hash, and no files. */
