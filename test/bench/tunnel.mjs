@@ -14,8 +14,9 @@ export async function withTunnel({ name, image, appFile }, work) {
     '/var/run/docker.sock:/var/run/docker.sock',
     `${packageFolder}:/package:ro`,
     `${appFile}:/app.json:ro`,
-    // With the same file of Node.js, the job uses the image of the nodes that the engine already has.
+    // With the same Node.js and a Perl, which the router needs, the job uses the image of the nodes that the engine already has.
     `${process.execPath}:/usr/local/bin/node:ro`,
+    '/usr/bin/perl:/usr/bin/perl:ro',
   ].map((mount) => `--volume=${mount}`);
   const options = ['--detach', '--init', `--name=${name}`, `--env=DEVCLUSTER_NAME=${name}`, '--entrypoint=sleep'];
   await docker('run', ...options, ...mounts, image, 'infinity');
