@@ -26,7 +26,6 @@ import { chownTree, createUserResolver } from './processes/users.ts';
 import { detectAgentResources } from './resources.ts';
 import { createFetchLookup } from './sandbox/fetch-lookup.ts';
 import { readRouteSettings } from './sandbox/fetch-route.ts';
-import { waitForRouter } from './tasks/router-wait.ts';
 import { createFetcher, fetcherCacheBytes } from './sandbox/fetcher.ts';
 import { createSandboxGc, type SandboxGc } from './sandbox/gc.ts';
 import { createOutputBudget } from './sandbox/output-budget.ts';
@@ -34,6 +33,7 @@ import { createOutputRecorder } from './sandbox/output-times.ts';
 import { createGracefulStops } from './tasks/graceful-stops.ts';
 import type { TaskTools } from './tasks/prepare.ts';
 import { createTaskProber } from './tasks/probe.ts';
+import { waitForRouter } from './tasks/router-wait.ts';
 import { createSecretResolver } from './tasks/secrets.ts';
 import { closeTrash, openTrash } from './trash/trash.ts';
 

@@ -2,6 +2,7 @@ import { Readable } from 'node:stream';
 import type Docker from 'dockerode';
 import { describe, expect, it } from 'vitest';
 import { selectRouterSettings } from '#protocols/devcluster/router';
+import { withResolvers } from '#support/async/promises';
 import { readFirstFile } from '#support/tar/entries';
 import { assertRouterHasRecordedList } from '../../../../../src/cluster/list-in-force.ts';
 import type { ClusterRecord } from '../../../../../src/cluster/state/record.ts';
@@ -21,7 +22,6 @@ import {
   startUnit,
   updateExistingRouter,
 } from '../../../../../src/runtime/docker/units.ts';
-import { withResolvers } from '#support/async/promises';
 import { statePaths } from '../../../../../src/runtime/paths.ts';
 import type { Runtime } from '../../../../../src/runtime/types.ts';
 import { makePlan } from '../../../../../src/topology/plan.ts';
@@ -127,7 +127,11 @@ it('reaches an isolated cluster without published ports, or refuses it', () => {
   expect(() => adaptRoute('published', { isIsolated: true, publish: '0.0.0.0' })).toThrow('network.publish');
 });
 
-function planIsolatedCluster(allowed: string[], more: RawConfig = {}, engine: ClusterPlan['engine'] = 'embedded'): ClusterPlan {
+function planIsolatedCluster(
+  allowed: string[],
+  more: RawConfig = {},
+  engine: ClusterPlan['engine'] = 'embedded',
+): ClusterPlan {
   const config = applyDefaults({ nodes: 1, network: { allowed, resolvers: ['192.0.2.53'] }, ...more }, 'test');
   const allocation = { ...makeAllocation(config), subnet: '10.9.0.0/24' };
   return makePlan({ config, allocation, runtime: 'docker', engine });
@@ -235,7 +239,9 @@ describe("the router's container", () => {
     const upstreamPlan = planIsolatedCluster(['db'], {}, 'mesos');
     const agent = upstreamPlan.nodes[0]!.units.find(({ services }) => services[0]?.component === 'mesos-agent')!;
     const services = agent.services.map(({ container: _, ...service }) => ({ ...service, files: [] }));
-    await expect(startUnit(state, upstreamPlan, { ...agent, services })).rejects.toMatchObject(cannotIsolate(/gateway$/));
+    await expect(startUnit(state, upstreamPlan, { ...agent, services })).rejects.toMatchObject(
+      cannotIsolate(/gateway$/),
+    );
     expect(events.filter((event) => event.includes('mesos-agent'))).toEqual([]);
   });
 
