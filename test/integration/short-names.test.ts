@@ -26,9 +26,11 @@ it('a short name stands for the only id that ends with it', async ({ workspace }
   expect(await listIds()).toEqual(['/shop/api']);
   await run('deploy /shop/web --json').json();
   expect((await run('stop web')).stderr, 'an exact id wins').toContain("/web isn't deployed");
+  await run('deploy /blog/db --json').json();
+  expect((await run('stop db')).stderr, "the project's other app counts").toContain('/blog/db, /shop/db');
   await run('up --json').json();
 
-  expect(await run('status api --json').json()).toMatchObject({ id: '/shop/api' });
+  expect(await run('status api/ --json').json()).toMatchObject({ id: '/shop/api' });
   expect(await run('status web --json').json()).toMatchObject({ id: '/web' });
   expect((await workspace.spawn('logs', 'api')).stdout).toContain('/shop/api');
   expect((await workspace.spawn('logs', 'marathon')).stdout, 'a service wins').toContain('node-1');

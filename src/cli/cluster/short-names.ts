@@ -40,11 +40,12 @@ export async function expandShortName(
     return fetchIdIndex((await openTarget(context, target!)).marathon);
   };
   const listDeployed = () => (target ? listOnTarget() : plan && fetchClusterIds(plan));
-  const matches = matchShortName(word, (await (names === 'project' ? listProject() : listDeployed())) ?? new Map());
-  const exactId = `/${word}`;
-  if (matches.length === 0) return word;
-  // The project's own /api is meant even while only /shop/api is deployed.
-  if (matches[0] === exactId || (!target && (await listProject()).has(exactId))) return takesFiles ? word : exactId;
+  const known = await (names === 'project' ? listProject() : listDeployed());
+  const name = word.replace(/\/+$/, '');
+  if (!known || matchShortName(name, known).length === 0) return word;
+  if (known.has(`/${name}`)) return takesFiles ? word : `/${name}`;
+  // The project's apps count even while they aren't deployed, or `stop db` could stop another app than the user means.
+  const matches = matchShortName(name, target ? known : new Map([...known, ...(await listProject())]));
   if (matches.length === 1) return matches[0]!;
   throw new DevclusterError('notFound', 'NO_SUCH_APP', `Several ids end in ${word}: ${matches.join(', ')}`, {
     hint: 'Use the whole id.',

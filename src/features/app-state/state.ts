@@ -3,7 +3,7 @@
 
 import { isPodStatus, listTasks, type Workload } from '#protocols/marathon/workload';
 import type { Diagnosis } from '../diagnosis/diagnose.ts';
-import { hasOutlastedCrash, taskBefore } from '../diagnosis/past-ends.ts';
+import { crashMemoryMs, hasOutlastedCrash, taskBefore } from '../diagnosis/past-ends.ts';
 import { describeWithoutCounts } from '../diagnosis/text.ts';
 import { impairsApp, isProblem } from '../incidents/state.ts';
 import type { Incident } from '../incidents/types.ts';
@@ -78,22 +78,38 @@ export function toAppState(runtime: RuntimeState): AppState {
   return isWaiting ? 'waiting' : runtime;
 }
 
-export function chooseState(app: Omit<WorkloadState, keyof Verdict>, now: number): Verdict {
+type Facts = Omit<WorkloadState, keyof Verdict>;
+
+export function chooseState(app: Facts, now: number): Verdict {
   const { workload, runtime, rollout, diagnosis, incidents, isCertain } = app;
   if (!isPodStatus(workload) && workload.intercepted) return { state: isCertain ? 'intercepted' : 'unknown' };
+  // A crash or a lack of room is known in any case, but these words claim to know the tasks.
+  if (!isCertain && ['running', 'starting', 'unhealthy'].includes(runtime)) return { state: 'unknown' };
+  const loop = judgeLoop(app, now);
+  if (loop) return loop;
   const state = rollout === 'failing' ? 'outdated' : toAppState(runtime);
   if (diagnosis?.kind === 'ended' && runtime === 'finished') return { state, detail: diagnosis.end };
   if (diagnosis) return { state, detail: describeDiagnosis(diagnosis, incidents) };
   if (rollout === 'deploying') return { state: 'deploying' };
   if (rollout === 'cancelled') return { state: 'outdated', detail: 'its upgrade was cancelled; deploy it again' };
-  // A problem or a change is known in any case, but the remaining words claim to know the tasks.
-  if (!isCertain) return { state: 'unknown' };
   if (runtime !== 'running') return { state };
   const current = incidents.filter((incident) => isUnrecovered(incident, workload, now));
   const latest = current.at(-1);
   if (!latest) return { state: 'running' };
   const others = current.length > 1 ? ` (and ${current.length - 1} more)` : '';
   return { state: 'degraded', detail: withCount(latest.sentence, latest.count) + others };
+}
+
+/** Between two failures, the next task only seems to be an ordinary start. */
+function judgeLoop({ runtime, rollout, incidents, counts }: Facts, now: number): Verdict | undefined {
+  if (runtime !== 'starting' && !(runtime === 'running' && rollout === 'deploying')) return undefined;
+  const isRecent = ({ lastAt }: Incident) => now - Date.parse(lastAt) < crashMemoryMs;
+  const loop = incidents.findLast(
+    (each) => each.kind === 'ended' && each.count > 1 && isProblem(each) && isRecent(each),
+  );
+  if (!loop) return undefined;
+  const failure = 'wasUnhealthy' in loop ? 'unhealthy' : 'crashing';
+  return { state: counts.servingOld > 0 ? 'outdated' : failure, detail: withCount(loop.sentence, loop.count) };
 }
 
 function describeDiagnosis(diagnosis: Diagnosis, incidents: readonly Incident[]): string {

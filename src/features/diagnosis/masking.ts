@@ -1,13 +1,6 @@
 // Keeps secrets, and values from the user's shell, out of diagnoses.
 
-import {
-  addRemainders,
-  findSecrets,
-  isDistinctive,
-  listAddressSpellings,
-  listValuesIn,
-  maskSecrets,
-} from '#support/secrets/mask';
+import { addRemainders, findSecrets, listAddressSpellings, listValuesIn, maskSecrets } from '#support/secrets/mask';
 import { listStrings } from '#support/values/list-strings';
 import { listTextsFromShell } from '../definitions/masked-values.ts';
 import type { WorkloadFields } from '../definitions/shape.ts';
@@ -19,16 +12,20 @@ const maxLineLength = 2000;
 
 const checkField = /^(?:healthChecks?|readinessChecks|check)$/;
 
+function listChecks(definition: WorkloadFields | undefined): unknown[] {
+  const owners = definition ? [definition, ...(definition.containers ?? [])] : [];
+  return owners.flatMap((owner) => Object.entries(owner).filter(([name]) => checkField.test(name)));
+}
+
 /** Lists what must not be quoted about an app or pod. @param stored the values of the cluster's secrets */
 export function listSecretsOf(definition: WorkloadFields | undefined, stored: readonly string[]): string[] {
-  const owners = definition ? [definition, ...(definition.containers ?? [])] : [];
-  const checks = owners.flatMap((owner) => Object.entries(owner).filter(([name]) => checkField.test(name)));
+  const checks = listChecks(definition);
   // A plain word can't be masked wherever it appears, but a check's command that has it can, which executors quote.
   const commands = listStrings(checks).flatMap(({ text }) =>
     text.includes(' ') && maskSecrets(text) !== text ? text : [],
   );
   const values = addRemainders([...stored, ...listTextsFromShell(definition)]);
-  return listAddressSpellings([...values, ...findSecrets(definition), ...commands]);
+  return listAddressSpellings([...values, ...findSecrets(checks), ...commands]);
 }
 
 /**
@@ -41,11 +38,11 @@ export function listQuotedSecrets(
   definition: WorkloadFields | undefined,
   stored: readonly string[],
 ): string[] {
-  const texts = listStrings(quoted).map(({ text }) => text);
-  const ofDefinition = listSecretsOf(definition, []).filter(
-    (value) => isDistinctive(value) && !definition?.id?.includes(value),
-  );
-  return [...listValuesIn(texts, listSecretsOf(definition, stored)), ...ofDefinition];
+  const texts = listStrings([quoted, listChecks(definition)]).map(({ text }) => text);
+  const ofDefinition = listSecretsOf(definition, []).filter((value) => !definition?.id?.includes(value));
+  // The value of a variable such as AUTH_HOST only looks like a secret, and the user needs it for `network.allowed`.
+  const guessed = findSecrets(definition).filter((value) => !/^[a-z\d-]+(\.[a-z\d-]+)*\.[a-z]+$/.test(value));
+  return [...listValuesIn(texts, [...listSecretsOf(definition, stored), ...guessed]), ...ofDefinition];
 }
 
 /** Removes secrets from all that rules quote. Lines are only cut afterwards, since a part of a secret would stay. */

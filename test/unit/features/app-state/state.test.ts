@@ -56,3 +56,15 @@ it('keeps the last quote only for a task that has ended in the same way', () => 
   expect(keepLastQuote({ ...crash, lines: [] }, crash)).toMatchObject({ lines: ['Error: no database'] });
   expect(keepLastQuote({ ...crash, lines: [], end: 'exited with 2' }, crash)).toMatchObject({ lines: [] });
 });
+
+it("doesn't take the next task of a failing version for an ordinary start", () => {
+  const kills = createIncident({ kind: 'ended', wasUnhealthy: true, count: 3, firstAt: toTime(-20) });
+  const starting = { ...app, tasks: app.tasks?.map((task) => ({ ...task, state: 'TASK_STAGING' })) } as AppInfo;
+  const judgeAfter = (seconds: number) => judgeWorkload(starting, { incidents: [kills] }, startedAt + 1000 * seconds);
+  expect([judgeAfter(1).state, judgeAfter(60).state]).toEqual(['unhealthy', 'starting']);
+});
+
+it("is unknown during a deployment if a task can't report", () => {
+  const findNode = () => ({ name: 'node-1', address: '', down: false, isSilent: true });
+  expect(judgeWorkload({ ...app, deployments: [{ id: 'd1' }] }, { findNode }).state).toBe('unknown');
+});
