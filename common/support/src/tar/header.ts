@@ -51,7 +51,8 @@ type Field = keyof typeof fields;
 
 const posixMagic = 'ustar\x0000';
 
-const sliceField = (block: Buffer, field: Field) => block.subarray(fields[field][0]).subarray(0, fields[field][1]);
+const endOf = (field: Field) => fields[field][0] + fields[field][1];
+const sliceField = (block: Buffer, field: Field) => block.subarray(fields[field][0], endOf(field));
 
 /** Returns the number of zeros that fill up the last block of an entry's content. */
 export function paddingOf(size: number): number {
@@ -62,12 +63,15 @@ export function paddingOf(size: number): number {
 export function decodeHeader(block: Buffer): TarHeader | undefined {
   if (block.equals(endOfArchive.subarray(blockBytes))) return undefined;
   if (block.length < blockBytes) throw new ArchiveError('it is incomplete');
-  const readText = (field: Field) => sliceField(block, field).toString('latin1').split('\0', 1)[0]!;
-  const readNumber = (field: Field) => decodeNumber(sliceField(block, field));
+  // An archive may have millions of headers, and slicing a text is much cheaper than slicing a buffer.
+  const text = block.toString('latin1');
+  const readField = (field: Field) => text.slice(fields[field][0], endOf(field));
+  const readText = (field: Field) => readField(field).split('\0', 1)[0]!;
+  const readNumber = (field: Field) => decodeNumber(readField(field));
   if (readNumber('checksum') !== computeChecksum(block) || Number.isNaN(readNumber('size')))
     throw new ArchiveError('it has an invalid header');
   // GNU's own format uses the place of the prefix for other fields.
-  const prefix = sliceField(block, 'magic').toString('latin1') === posixMagic ? readText('prefix') : '';
+  const prefix = readField('magic') === posixMagic ? readText('prefix') : '';
   return {
     name: prefix ? `${prefix}/${readText('name')}` : readText('name'),
     type: readText('type') || entryTypes.file,
@@ -93,11 +97,11 @@ export function encodeHeader(header: Pick<TarHeader, 'name' | 'type' | 'size'> &
 }
 
 /** Reads an octal number, or GNU's base 256, which begins with the byte 0x80. Anything else is NaN. */
-function decodeNumber(field: Buffer): number {
-  const octal = /^ *([0-7]*)[ \0]*$/.exec(field.toString('latin1'))?.[1];
+function decodeNumber(field: string): number {
+  const octal = /^ *([0-7]*)[ \0]*$/.exec(field)?.[1];
   if (octal !== undefined) return Number.parseInt(octal || '0', 8);
-  const value = field.subarray(1).reduce((sum, byte) => sum * 256 + byte, 0);
-  return field[0] === 0x80 && Number.isSafeInteger(value) ? value : Number.NaN;
+  const value = Buffer.from(field.slice(1), 'latin1').reduce((sum, byte) => sum * 256 + byte, 0);
+  return field[0] === '\x80' && Number.isSafeInteger(value) ? value : Number.NaN;
 }
 
 function encodeNumber(field: Buffer, value: number): void {
