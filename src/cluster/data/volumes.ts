@@ -1,7 +1,8 @@
 // The client for the agents' routes that copy persistent volumes.
-import { PassThrough, pipeline, Readable } from 'node:stream';
+import { Readable } from 'node:stream';
 import type { SwapRequest } from '#protocols/devcluster/trash';
 import { resultTrailer, type VolumeList, volumesPath } from '#protocols/devcluster/volumes';
+import { joinChunks } from '#support/async/join-chunks';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError, messageOf } from '#support/errors';
 import { type HttpCall, httpCall, httpStream } from '#support/http/client';
@@ -47,8 +48,7 @@ export async function* downloadVolume(node: AgentRoute, id: string, signal: Abor
     });
     failOnStall(body);
     if (body.statusCode !== 200) throw new AgentError(Buffer.concat(await body.toArray()).toString('utf8'));
-    // Reading the body itself would copy its buffered chunks into one, which a stream of objects doesn't do.
-    yield* pipeline(body, new PassThrough({ objectMode: true }), () => {});
+    yield* joinChunks(body);
     const result = body.trailers[resultTrailer] ?? 'the response is incomplete';
     if (result !== 'ok') throw new AgentError(decodeURIComponent(result));
   } catch (error) {
