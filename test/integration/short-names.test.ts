@@ -18,7 +18,8 @@ it('a short name stands for the only id that ends with it', async ({ workspace }
     'apps.json',
     ids.map((id) => ({ id, ...app })),
   );
-  await write('devcluster.yml', { nodes: 1, samples: false, apps: ['apps.json'] });
+  const settings = { nodes: 1, samples: false, apps: ['apps.json'] };
+  await write('devcluster.yml', settings);
   const run = (line: string) => workspace.run(...line.split(' '));
   const listIds = async () => Object.keys(await listRunningTasks(workspace)).sort();
 
@@ -26,6 +27,10 @@ it('a short name stands for the only id that ends with it', async ({ workspace }
   expect(await listIds()).toEqual(['/shop/api']);
   await run('deploy /shop/web --json').json();
   expect((await run('stop web')).stderr, 'an exact id wins').toContain("/web isn't deployed");
+  await write('devcluster.yml', { ...settings, typo: 1 });
+  expect((await run('stop web')).stderr, 'an unreadable project may have the exact id').toContain('typo');
+  expect(await listRunningTasks(workspace)).toMatchObject({ '/shop/web': [expect.any(String)] });
+  await write('devcluster.yml', settings);
   await run('deploy /blog/db --json').json();
   expect((await run('stop db')).stderr, "the project's other app counts").toContain('/blog/db, /shop/db');
   await run('up --json').json();

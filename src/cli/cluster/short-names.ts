@@ -33,19 +33,19 @@ export async function expandShortName(
   if (names !== 'apps' && names !== 'project' && isNodeOrService(word, plan)) return word;
   const target = await context.findTarget?.();
   if (target && (command.actsOnCluster || names === 'project')) return word;
-  const listProject = async () =>
-    indexIds(await (await import('./project-ids.ts')).listProjectIds(context).catch(fallBackTo([])));
+  const listProject = async () => indexIds(await (await import('./project-ids.ts')).listProjectIds(context));
   const listOnTarget = async () => {
     const { openTarget } = await import('../../features/targets/destination.ts');
     return fetchIdIndex((await openTarget(context, target!)).marathon);
   };
   const listDeployed = () => (target ? listOnTarget() : plan && fetchClusterIds(plan));
-  const known = await (names === 'project' ? listProject() : listDeployed());
+  const known = await (names === 'project' ? listProject().catch(fallBackTo(undefined)) : listDeployed());
   const name = word.replace(/\/+$/, '');
   if (!known || matchShortName(name, known).length === 0) return word;
   if (known.has(`/${name}`)) return takesFiles ? word : `/${name}`;
   // The project's apps count even while they aren't deployed, or `stop db` could stop another app than the user means.
-  const matches = matchShortName(name, target ? known : new Map([...known, ...(await listProject())]));
+  const listOwn = () => (command.actsOnCluster ? listProject() : listProject().catch(fallBackTo([])));
+  const matches = matchShortName(name, target ? known : new Map([...known, ...(await listOwn())]));
   if (matches.length === 1) return matches[0]!;
   throw new DevclusterError('notFound', 'NO_SUCH_APP', `Several ids end in ${word}: ${matches.join(', ')}`, {
     hint: 'Use the whole id.',

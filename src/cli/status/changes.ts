@@ -1,5 +1,6 @@
 import { describeFullDisk, fullDiskHint } from '../../cluster/state/full-disk.ts';
 import type { AppDiagnosisSummary, NodeReport } from '../../cluster/status.ts';
+import type { WorkloadState } from '../../features/app-state/state.ts';
 import { refusalHint } from '../../features/diagnosis/refusal-text.ts';
 import type { StatusWithDisk } from './disk.ts';
 
@@ -26,7 +27,6 @@ export function describeStatusChanges(before: StatusWithDisk, after: StatusWithD
     compare('apps', before.marathon?.apps, after.marathon?.apps);
     compare('deployments', before.marathon?.deployments, after.marathon?.deployments);
   }
-  // A status has no diagnoses if Marathon didn't respond, which must not be reported as a recovery.
   if (before.troubles && after.troubles) changes.push(...describeDiagnosisChanges(before.troubles, after.troubles));
   return [...changes, ...describeNewRefusals(before, after)];
 }
@@ -42,12 +42,14 @@ function describeDiagnosisChanges(
   after: readonly AppDiagnosisSummary[],
 ): string[] {
   const isSame = (a: AppDiagnosisSummary) => (b: AppDiagnosisSummary) => a.app === b.app && a.kind === b.kind;
-  return [
-    ...after.filter((diagnosis) => !before.some(isSame(diagnosis))).map(({ app, sentence }) => `${app}: ${sentence}`),
-    ...before
-      .filter(({ app }) => !after.some((diagnosis) => diagnosis.app === app))
-      .map(({ app }) => `${app}: well again`),
-  ];
+  return after.filter((diagnosis) => !before.some(isSame(diagnosis))).map(({ app, sentence }) => `${app}: ${sentence}`);
+}
+
+export function describeStateChanges(before: readonly WorkloadState[], after: readonly WorkloadState[]): string[] {
+  const earlier = new Map(before.map(({ workload, state }) => [workload.id, state]));
+  return after
+    .filter(({ workload, state }) => earlier.get(workload.id) !== state)
+    .map(({ workload, state }) => `${workload.id}: ${state}`);
 }
 
 function describeNodeChanges(before: NodeReport | undefined, after: NodeReport): string[] {

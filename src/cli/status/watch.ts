@@ -10,7 +10,7 @@ import { clusterRemovedError } from '../../features/targets/removed-cluster.ts';
 import { openCluster, toClusterContext } from '../cluster/open-cluster.ts';
 import type { CommandContext } from '../table/spec.ts';
 import { sanitizeFor } from '../terminal/style.ts';
-import { describeStatusChanges } from './changes.ts';
+import { describeStateChanges, describeStatusChanges } from './changes.ts';
 import { type StatusWithDisk, withDisk } from './disk.ts';
 import { withRefusals } from './refusals.ts';
 import { formatStatus } from './text.ts';
@@ -36,7 +36,7 @@ export async function watchStatus(context: CommandContext, name: string): Promis
   const podVersions: PodVersionCache = new Map();
   let hasExisted = false;
   while (!context.signal.aborted) {
-    const { status, apps } = await fetchStatusAndApps(context, name, { podVersions, isScreen });
+    const { status, apps } = await fetchStatusAndApps(context, name, podVersions);
     if (hasExisted && status.state === 'absent') {
       if (isScreen) process.stdout.write('\n');
       throw clusterRemovedError(name);
@@ -52,7 +52,7 @@ export async function watchStatus(context: CommandContext, name: string): Promis
 async function fetchStatusAndApps(
   context: CommandContext,
   name: string,
-  { podVersions, isScreen }: { podVersions: PodVersionCache; isScreen: boolean },
+  podVersions: PodVersionCache,
 ): Promise<StatusView> {
   let apps: StatusView['apps'];
   // The status calls this function for its diagnoses. They need the apps too, so keeping those saves a request.
@@ -60,7 +60,7 @@ async function fetchStatusAndApps(
     // Diagnoses quote the launch delays, which would otherwise change with every update.
     const queue = async () => (await marathon.queue()).map((item) => ({ ...item, delay: roundDelay(item.delay) }));
     const source = toStatusSource(context, { ...marathon, queue }, ...found);
-    if (!isScreen) return readDiagnoses(source, { podVersions });
+    if (context.output.json) return readDiagnoses(source, { podVersions });
     apps = await observeApps(source, {
       podVersions,
       incidents: fetchIncidents(source, { needsInspection: () => false }),
@@ -77,14 +77,18 @@ function roundDelay(delay: QueueItem['delay']): QueueItem['delay'] {
 /** Prints a line for each change, or a document. */
 function createLinePrinter({ output }: CommandContext): (view: StatusView) => void {
   let lastStatus: StatusWithDisk | undefined;
-  return ({ status }) => {
-    if (lastStatus && JSON.stringify(lastStatus) === JSON.stringify(status)) return;
-    if (output.json) output.event(status, '');
-    else if (!lastStatus) output.event(status, formatStatus(status, output.style));
+  let lastApps: StatusView['apps'];
+  return ({ status, apps }) => {
+    if (output.json) {
+      if (JSON.stringify(lastStatus) !== JSON.stringify(status)) output.event(status, '');
+    } else if (!lastStatus) output.event(status, formatStatus(status, output.style));
     else
-      for (const change of describeStatusChanges(lastStatus, status))
+      for (const change of [
+        ...describeStatusChanges(lastStatus, status),
+        ...describeStateChanges(lastApps ?? [], apps ?? []),
+      ])
         output.event(status, `${new Date().toTimeString().slice(0, 8)} ${change}`);
-    lastStatus = status;
+    [lastStatus, lastApps] = [status, apps ?? lastApps];
   };
 }
 

@@ -41,7 +41,8 @@ export function listQuotedSecrets(
   const texts = listStrings([quoted, listChecks(definition)]).map(({ text }) => text);
   const ofDefinition = listSecretsOf(definition, []).filter((value) => !definition?.id?.includes(value));
   // The value of a variable such as AUTH_HOST only looks like a secret, and the user needs it for `network.allowed`.
-  const guessed = findSecrets(definition).filter((value) => !/^[a-z\d-]+(\.[a-z\d-]+)*\.[a-z]+$/.test(value));
+  const hosts = listStrings(definition).filter(({ steps }) => /(?:HOST|HOSTNAME|DOMAIN)$/i.test(String(steps.at(-1))));
+  const guessed = findSecrets(definition).filter((value) => !hosts.some(({ text }) => text === value));
   return [...listValuesIn(texts, [...listSecretsOf(definition, stored), ...guessed]), ...ofDefinition];
 }
 

@@ -3,6 +3,7 @@ import { formatAppsTable } from '../../../../src/cli/commands/apps.ts';
 import { formatStatusLines } from '../../../../src/cli/deploying/status-lines.ts';
 import { formatHeadline } from '../../../../src/cli/status/app-sections.ts';
 import { summarizeAppStatus } from '../../../../src/cli/status/app-status.ts';
+import { describeStateChanges } from '../../../../src/cli/status/changes.ts';
 import { formatDiagnoses } from '../../../../src/cli/status/text.ts';
 import { renderStatusScreen } from '../../../../src/cli/status/watch-screen.ts';
 import { createStyle } from '../../../../src/cli/terminal/style.ts';
@@ -198,10 +199,18 @@ describe.each(['app', 'pod'])('every screen names the same state of the %s', (ki
       apps: findWord(toCells(row).slice(3).join(' ')) ?? 'running',
       appStatus: showInAppStatus(state),
       statusWatch: findWord(renderAppLine(state)),
+      statusWatchInPipe: findWord(describeStateChanges([], [state])[0]),
       deployWatch: findWord(showInWatch(state)),
       console: summarizeWorkload(workload, context).condition,
     };
-    expect(words).toEqual({ apps: word, appStatus: word, statusWatch: word, deployWatch: word, console: word });
+    expect(words).toEqual({
+      apps: word,
+      appStatus: word,
+      statusWatch: word,
+      statusWatchInPipe: word,
+      deployWatch: word,
+      console: word,
+    });
   });
 });
 

@@ -84,9 +84,10 @@ it('a diagnosis reads the same if a secret is one of its own words', async () =>
   expect(await formatDiagnosisOf(app, seen, { secrets: async () => ownWords })).toBe(expected);
 });
 
-it("a diagnosis doesn't quote a password of the app's definition", async () => {
-  const app = createApp({ ...endedWith('Container exited with status 1'), env: { DB_PASSWORD: 'Walnut-Ferry-7' } });
-  const output = JSON.stringify(await diagnose(app, write('Error: Walnut-Ferry-7 was refused')));
-  expect(output).toContain('was refused');
-  expect(output).not.toContain('Walnut');
+it("a diagnosis doesn't quote a password of the app's definition, but a host", async () => {
+  const env = { DB_PASSWORD: 'walnut.ferry.seven', AUTH_HOST: 'login.example.com' };
+  const app = createApp({ ...endedWith('Container exited with status 1'), env });
+  const output = JSON.stringify(await diagnose(app, write('Error: login.example.com refused walnut.ferry.seven')));
+  expect(output).toContain('login.example.com refused');
+  expect(output).not.toContain('walnut');
 });
