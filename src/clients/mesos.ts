@@ -122,6 +122,11 @@ interface AgentFramework {
   completed_executors?: AgentExecutor[];
 }
 
+interface AgentState {
+  frameworks?: AgentFramework[];
+  completed_frameworks?: AgentFramework[];
+}
+
 /**
  * @param agentUrl maps an agent (hostname and port as the master knows them) to a URL reachable from here; by default
  *   `http://ip:port` of the agent's pid
@@ -140,6 +145,16 @@ export function createMesosClient(
     return (call ? undefined : JSON.parse(reply.body.toString('utf8'))) as T;
   };
   const state = () => request<MasterState>('/state');
+  const agentStates = new WeakMap<MasterState, Map<string, Promise<AgentState>>>();
+  /** An agent's state lists all of its tasks, so the lookups that share a master's state share one request. */
+  const fetchAgentState = (url: string, master: MasterState): Promise<AgentState> => {
+    const byUrl = agentStates.get(master) ?? new Map<string, Promise<AgentState>>();
+    const response =
+      byUrl.get(url) ??
+      requestAgent(endpoint, url, '/state').then(({ body }) => JSON.parse(body.toString('utf8')) as AgentState);
+    agentStates.set(master, byUrl.set(url, response));
+    return response;
+  };
   return {
     state,
     request,
@@ -166,11 +181,7 @@ export function createMesosClient(
       if (!task || !agent)
         throw new DevclusterError('notFound', 'NO_SUCH_TASK', `Mesos knows no task '${taskId}' on a running agent`);
       const url = agentUrl(agent);
-      const reply = await requestAgent(endpoint, url, '/state');
-      const agentState = JSON.parse(reply.body.toString('utf8')) as {
-        frameworks?: AgentFramework[];
-        completed_frameworks?: AgentFramework[];
-      };
+      const agentState = await fetchAgentState(url, master);
       const executors = [...(agentState.frameworks ?? []), ...(agentState.completed_frameworks ?? [])]
         .filter((framework) => framework.id === task.framework_id)
         .flatMap((framework) => [...(framework.executors ?? []), ...(framework.completed_executors ?? [])])

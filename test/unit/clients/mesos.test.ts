@@ -29,6 +29,26 @@ it('finds the sandbox of each start of a pod, although all share their executorâ
   }
 });
 
+it("reads an agent's state once for each state of the master, however many sandboxes are looked up", async () => {
+  const ids = ['a', 'b', 'c'];
+  const tasks = ids.map((id) => ({ id, framework_id: 'f', slave_id: 's' }));
+  const frameworks = [
+    { id: 'f', tasks, completed_tasks: [], executors: ids.map((id) => ({ id, directory: `/${id}` })) },
+  ];
+  const json = { frameworks, completed_frameworks: [], slaves: [{ id: 's', hostname: 'h', pid: '' }] };
+  let requests = 0;
+  const agentUrl = await startStubServer(() => {
+    requests++;
+    return { json };
+  });
+  const mesos = createMesosClient({ urls: [await startStubServer(() => ({ json }))] }, () => agentUrl);
+  const state = await mesos.state();
+  for (const id of ids) expect((await mesos.sandbox(id, state)).directory).toBe(`/${id}`);
+  expect(requests).toBe(1);
+  await mesos.sandbox('a');
+  expect(requests).toBe(2);
+});
+
 it('asks an agent for bytes only once if it answers with JSON, as upstream agents do', async () => {
   let requests = 0;
   const server = createServer((_request, response) =>
