@@ -10,7 +10,7 @@ import { allApps, toDefinitions } from '../definitions/definition.ts';
 import { readDefinitionFiles } from '../definitions/files.ts';
 import type { DefinitionFile } from '../definitions/parse.ts';
 import { identifyByPath, patchDocument } from '../definitions/patches.ts';
-import { renderStrings } from '../definitions/template.ts';
+import { listTemplateRoots, renderStrings } from '../definitions/template.ts';
 
 export interface ProjectFiles {
   apps: ReturnType<typeof allApps>;
@@ -41,7 +41,10 @@ function listApps(
   env: Variables,
 ): ProjectFiles['apps'] {
   const values = { cluster: { name, domain: network.domain, nodes: nodes.length }, env };
-  const render = (text: string) => valueOr(() => String(renderStrings(text, values, path)), text);
+  // Compiling a template is slow, and most texts only name values that are missing here, such as a secret.
+  const namesValue = (text: string) => [...listTemplateRoots(text)].some((root) => root in values);
+  const render = (text: string) =>
+    namesValue(text) ? valueOr(() => String(renderStrings(text, values, path)), text) : text;
   const patched = patchDocument(identifyByPath(path, document, patches), patches, { aliasOf: render });
   return allApps(toDefinitions(path, mapStrings(patched, render)));
 }

@@ -1,6 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { expect, it } from 'vitest';
+import Handlebars from 'handlebars';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { listProjectApps } from '../../../../src/features/app-index/list.ts';
 import type { Files } from '../../cli/init-repository.ts';
 import { createProject, recordCluster } from '../../cli/recorded-cluster.ts';
@@ -28,4 +29,12 @@ it("leaves out only the ids that need a variable which the shell doesn't have", 
   const settings = { apps: ['apps.json'], variables: { TEAM: { env: 'TEAM' } } };
   const apps = [{ id: '/{{TEAM}}/web' }, { id: '/{{cluster.name}}/api', cmd: 'serve {{TEAM}}' }];
   expect(await listIds(settings, { 'apps.json': apps })).toEqual(['/test/api', '/earlier']);
+});
+
+it('compiles only the templates that name a value which is known without a cluster', async () => {
+  const compile = vi.spyOn(Handlebars, 'compile');
+  onTestFinished(() => compile.mockRestore());
+  const app = { id: '/{{cluster.name}}/api', cmd: 'node {{folder}}/api.js', env: { KEY: '{{secret.KEY}}' } };
+  expect(await listIds({ apps: ['api.json'] }, { 'api.json': app })).toEqual(['/test/api']);
+  expect(compile.mock.calls.map(([text]) => text)).toEqual([app.id]);
 });
