@@ -65,8 +65,12 @@ export interface MarathonClient {
   /** `host:port` of the leader, or undefined while there is none. */
   leader(): Promise<string | undefined>;
   apps(): Promise<AppInfo[]>;
+  /** Only the apps whose ids contain a text. @internal */
+  apps(idPart: string | undefined): Promise<AppInfo[]>;
   /** The apps with their tasks and their last failures. */
   appsWithTasks(): Promise<AppInfo[]>;
+  /** Only the apps whose ids contain a text. @internal */
+  appsWithTasks(idPart: string | undefined): Promise<AppInfo[]>;
   /** @throws DevclusterError with the code `MARATHON_NOT_FOUND` if there is no such app */
   app(id: string): Promise<AppInfo>;
   /** All pods with their instances; none if Marathon is too old for pods. */
@@ -153,12 +157,15 @@ export function createMarathonClient(endpoint: ServiceEndpoint): MarathonClient 
     const parameters = [extraParameter, force, rollback, purpose].filter(Boolean).join('&');
     return parameters ? `?${parameters}` : '';
   };
+  const listApps = async (idPart: string | undefined, ...parameters: string[]) => {
+    const query = [...parameters, ...(idPart ? [`id=${encodeURIComponent(idPart)}`] : [])].join('&');
+    return (await call<{ apps: AppInfo[] }>('GET', `/v2/apps${query && `?${query}`}`)).apps;
+  };
   const client: MarathonClient = {
     info: () => call('GET', '/v2/info'),
     leader: async () => (await ifFound(call<{ leader: string }>('GET', '/v2/leader')))?.leader,
-    apps: async () => (await call<{ apps: AppInfo[] }>('GET', '/v2/apps')).apps,
-    appsWithTasks: async () =>
-      (await call<{ apps: AppInfo[] }>('GET', '/v2/apps?embed=apps.tasks&embed=apps.lastTaskFailure')).apps,
+    apps: (idPart?: string) => listApps(idPart),
+    appsWithTasks: (idPart?: string) => listApps(idPart, 'embed=apps.tasks', 'embed=apps.lastTaskFailure'),
     // For `/` and `/shop/*`, Marathon responds with a list of apps.
     app: async (id) => (await call<{ app?: AppInfo }>('GET', appPath(id))).app ?? throwNotFound('App', id),
     pods: async () => (await ifFound(call<PodStatus[]>('GET', '/v2/pods/::status'))) ?? [],

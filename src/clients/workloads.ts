@@ -34,3 +34,6 @@ export async function fetchDeployedDefinitions(
   const [apps, pods] = await Promise.all([marathon.apps(), marathon.pods()]);
   return new Map([...apps, ...pods.map(({ spec }) => spec)].map((each) => [each.id, each]));
 }
+
+/** Returns a text that the ids of all apps in these apps and groups contain, so that Marathon can leave out most others. */
+export const toIdFilter = (roots: readonly string[]): string | undefined => (roots.length === 1 ? roots[0] : undefined);

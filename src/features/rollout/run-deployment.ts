@@ -13,7 +13,7 @@ import { fallBackTo } from '#support/ignored-errors';
 import { runStep, type StepHandle } from '#support/steps/run-steps';
 import { isUnreachable } from '../../clients/http.ts';
 import { createNoResponseError, createUnconfirmedChangeError } from '../../clients/timeout.ts';
-import { fetchDeployedDefinitions } from '../../clients/workloads.ts';
+import { fetchDeployedDefinitions, toIdFilter } from '../../clients/workloads.ts';
 import { defaultStayUpMs } from '../app-state/stay-up.ts';
 import type { OperationContext } from '../context.ts';
 import { createDestinationEvidence } from '../diagnosis/create-evidence.ts';
@@ -383,7 +383,7 @@ export async function warnOfInterceptions(
   ids: readonly string[],
 ): Promise<void> {
   const isAffected = (appId: string) => ids.some((id) => `${appId}/`.startsWith(id.replace(/\/?$/, '/')));
-  for (const { id, intercepted } of cluster ? await marathon.apps().catch(fallBackTo([])) : [])
+  for (const { id, intercepted } of cluster ? await marathon.apps(toIdFilter(ids)).catch(fallBackTo([])) : [])
     if (intercepted && isAffected(id))
       progress.warn(`${id} is intercepted, so a new version runs only when the interception ends`);
 }

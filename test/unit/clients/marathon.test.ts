@@ -61,3 +61,16 @@ it('names the placeholder that stands in the place of an object', () => {
   });
   expect(error.hint).toMatch(/^Give the placeholder a value/);
 });
+
+it('lets Marathon select the apps by a part of their ids', async () => {
+  const queries: string[] = [];
+  const url = await startStubServer((_path, _method, query) => {
+    queries.push(decodeURIComponent(String(query)));
+    return { json: { apps: [] } };
+  });
+  const marathon = createMarathonClient({ urls: [url] });
+  await marathon.apps();
+  await marathon.apps('/shop');
+  await marathon.appsWithTasks('/shop');
+  expect(queries).toEqual(['', 'id=/shop', 'embed=apps.tasks&embed=apps.lastTaskFailure&id=/shop']);
+});

@@ -1,7 +1,7 @@
 import { isIdInGroup } from '#protocols/marathon/definition/path-id';
 import { isPodStatus, type Workload } from '#protocols/marathon/workload';
 import type { MarathonClient } from '../../../clients/marathon.ts';
-import { fetchWorkloads } from '../../../clients/workloads.ts';
+import { toIdFilter } from '../../../clients/workloads.ts';
 import { selectCancelledUpgrades } from '../../planner/cancelled-upgrades.ts';
 import type { ChangeRequest } from '../change.ts';
 import { planEdit } from '../edit.ts';
@@ -14,8 +14,12 @@ export async function findInterruptedUpgrades(
   client: MarathonClient,
   roots: readonly string[],
 ): Promise<Map<string, ChangeRequest>> {
-  const [workloads, deployments] = await Promise.all([fetchWorkloads(client), client.deployments()]);
-  const ours = workloads.filter(({ id }) => roots.some((root) => isIdInGroup(id, root)));
+  const [apps, pods, deployments] = await Promise.all([
+    client.appsWithTasks(toIdFilter(roots)),
+    client.pods(),
+    client.deployments(),
+  ]);
+  const ours = [...apps, ...pods].filter(({ id }) => roots.some((root) => isIdInGroup(id, root)));
   return new Map((await selectCancelledUpgrades(client, ours, deployments)).map((each) => [each.id, toRestart(each)]));
 }
 

@@ -107,6 +107,14 @@ describe('a cancelled upgrade', () => {
     ]);
   });
 
+  it('is looked for without fetching the other apps, if the deployment has only one', async () => {
+    const { client } = setUp({ apps: [] });
+    const appsWithTasks = vi.fn(client.appsWithTasks);
+    await findInterruptedUpgrades({ ...client, appsWithTasks }, ['/a']);
+    await findInterruptedUpgrades({ ...client, appsWithTasks }, ['/a', '/b']);
+    expect(appsWithTasks.mock.calls).toEqual([['/a'], [undefined]]);
+  });
+
   it('of a pod is not assumed if only its status omits a default', async () => {
     const pod = {
       ...idlePod('/pod', [{}]),

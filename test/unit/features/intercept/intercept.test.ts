@@ -65,6 +65,12 @@ it.each([
   expect(warnings).toEqual(warns ? [warning] : []);
 });
 
+it('a deployment of one app looks for its interception without fetching the other apps', async () => {
+  const apps = vi.fn(async () => []);
+  await warnOfInterceptions(recordProgress() as never, { marathon: { apps }, cluster: {} } as never, ['/shop/web']);
+  expect(apps.mock.calls).toEqual([['/shop/web']]);
+});
+
 it('refuses to intercept a pod', async () => {
   const { intercept } = await createCluster();
   await expect(intercept(undefined, '/pod')).rejects.toThrow('/pod is a pod, and only apps can be intercepted');
