@@ -95,8 +95,10 @@ export async function trackDeployment(
   const affected = result.end?.apps ?? (plan ? listAffectedIds(plan) : []);
   const roots = options.verification?.apps ?? [];
   const isOurs = (app: string) => affected.includes(app) || roots.some((root) => isIdInGroup(app, root));
+  const removed = listStoppedApps(plan);
   const progress = followDeployment(events, result, {
     isOurs,
+    removed,
     onInstance: options.onInstance ?? (() => {}),
     nodeAt: options.verification?.evidence.nodes?.nodeAt,
     readLoad: options.readLoad,
@@ -105,7 +107,7 @@ export async function trackDeployment(
     ...wait,
     result,
     affected,
-    removed: listStoppedApps(plan),
+    removed,
     isOurs,
     progress,
     hasResponded: true,

@@ -110,6 +110,7 @@ export interface DeploymentProgress {
   readonly failedTask: FailedTask | undefined;
   /**
    * Waits up to `withinMs` for the deployment, a task or the stream to end. An end since the last call counts too.
+   * The tasks of removed apps only count after the deployment's end.
    * @returns false after a timeout
    */
   waitForUpdate(withinMs: number): Promise<boolean>;
@@ -124,6 +125,8 @@ const toLoadFactor = (processesPerCore: number) => Math.max(1, processesPerCore 
 interface FollowOptions {
   /** Whether an app or pod belongs to the deployment. */
   isOurs: (app: string) => boolean;
+  /** The apps and pods that the deployment removes. */
+  removed?: readonly string[];
   /** Called for each change of an instance and each finished step, with the numbers of instances in each state. */
   onInstance: (text: string, summary: string) => void;
   nodeAt?: NodeEvidence['nodeAt'] | undefined;
@@ -138,6 +141,7 @@ export function followDeployment(
   { deploymentId, version, end: knownEnd }: DeploymentResult & { end?: DeploymentEnd },
   {
     isOurs,
+    removed = [],
     onInstance,
     nodeAt,
     readLoad = readCpuContention,
@@ -186,6 +190,9 @@ export function followDeployment(
       loadFactor: toLoadFactor(readLoad()),
     };
   };
+  // Each update makes the wait read all apps, which tells it nothing while tasks end because their app is removed.
+  const isExpectedEnd = (event: MarathonEvent) =>
+    !progress.end && event.eventType === 'status_update_event' && removed.includes(event.appId);
   watch.follow((event) => {
     if (event === 'end') {
       progress.broken = true;
@@ -212,7 +219,7 @@ export function followDeployment(
     progress.failedTask = failedTaskIn(event) ?? progress.failedTask;
     if (transition.state === 'ended' || transition.state === 'killed') {
       progress.endCount++;
-      updates.set();
+      if (!isExpectedEnd(event)) updates.set();
     }
     onInstance(transition.text, instances.summary());
   });

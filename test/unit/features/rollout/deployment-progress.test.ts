@@ -67,6 +67,19 @@ describe('the progress of instances', () => {
     expect(progress.observe(health(2, false))?.state).toBe('unhealthy');
   });
 
+  it.each([
+    ['is no update if the deployment removes its app', ['/shop/web'], false],
+    ['is an update if its app stays', ['/other'], true],
+  ])("a task's end %s", async (_, removed, isUpdate) => {
+    const watch = {
+      attached: Promise.resolve(),
+      follow: (listener: (event: MarathonEvent) => void) => listener(status(1, 'TASK_KILLED')),
+    };
+    const options = { isOurs: () => true, removed, onInstance: () => {} };
+    const progress = followDeployment(watch, { deploymentId: 'd', version: '' }, options);
+    expect(await progress.waitForUpdate(0)).toBe(isUpdate);
+  });
+
   it('tracks the uptime of the newest instance, and how observed tasks ended', () => {
     const passed = [0, 0, 300, 0, 50, 20];
     let tell: (event: MarathonEvent) => void = () => {};
