@@ -70,7 +70,7 @@ export function withMaskedMessages(marathon: MarathonClient, shellValues: readon
   };
   return {
     ...marathon,
-    appsWithTasks: async () => Promise.all((await marathon.appsWithTasks()).map(maskLastFailure)),
+    appsWithTasks: async (idPart?: string) => Promise.all((await marathon.appsWithTasks(idPart)).map(maskLastFailure)),
     async activity(query) {
       const activity = await marathon.activity(query);
       return activity && { ...activity, entries: await Promise.all(activity.entries.map(mask)) };

@@ -179,3 +179,9 @@ it.each([
 ])('gives the app %j the labels %j', (app, labels) => {
   expect(labelMaskedFields<Record<string, unknown>>(app, ['sesame']).labels).toEqual(labels);
 });
+
+it('passes on the part of the ids by which apps are selected', async () => {
+  const appsWithTasks = vi.fn(async () => []);
+  await withMaskedMessages(buildMarathonClient({ appsWithTasks }), []).appsWithTasks('/shop');
+  expect(appsWithTasks.mock.calls).toEqual([['/shop']]);
+});
