@@ -33,7 +33,7 @@ export const sectionExamples = {
   },
   images: {
     purpose: "Choose the images of the upstream programs, and pull them from your company's mirror",
-    page: 'reference/upstream-differences.md',
+    page: 'servers/upstream.md',
     yaml: `engine: mesos
 images:
   set: apache
@@ -77,7 +77,7 @@ build:
   },
   prepare: {
     purpose: "Run a migration before an app's new version starts",
-    page: 'data/migrations.md',
+    page: 'apps/jobs.md',
     yaml: `apps: [marathon.json]
 prepare:
   - app: /shop/web
@@ -85,7 +85,7 @@ prepare:
   },
   patches: {
     purpose: 'Adapt definitions to your cluster without editing their files',
-    page: 'cluster/patches.md',
+    page: 'apps/definitions.md',
     yaml: `patches:
   - app: /shop/*
     set:

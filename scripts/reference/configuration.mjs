@@ -25,7 +25,7 @@ export function formatConfigurationReference(schema) {
       formatKeys(groups.map(({ key, node, rows }) => ({ path: key, node, hasSection: rows.length > 0 }))),
       ...sections,
     ],
-    ['cluster/configuration.md', 'cluster/patches.md'],
+    ['cluster/configuration.md', 'apps/definitions.md'],
   );
 }
 

@@ -29,7 +29,7 @@ if (errors.length > 0)
     [
       `${file} can't be used:`,
       ...errors.map((mistake) => `  ${mistake}`),
-      'Mend it and try again; docs/development/tested.md shows one.',
+      'Mend it and try again; docs/development/tests.md shows one.',
     ].join('\n'),
   );
 requireBuild();

@@ -108,7 +108,7 @@ const dockerCli: ComponentImage = {
 /** The path of the docker command in the images that provide it for agents. */
 export const dockerCliPath = '/usr/local/bin/docker';
 
-/** The image sets by name. docs/development/tested.md says what was tested. */
+/** The image sets by name. docs/development/tests.md says what was tested. */
 export const imageSets: Readonly<Record<ImageSetName, ImageSet>> = {
   clusterd: {
     summary: 'ZooKeeper, clusterd (the maintained fork of Mesos), Marathon and the fork of Mesos-DNS; for cgroup v2',

@@ -278,12 +278,12 @@ const listSigns = (): KnownFailure[] => [
   {
     code: 'NO_DOCKER_CLI',
     text: new RegExp(`${missingDockerMarker}|Failed to get docker version`),
-    hint: "The agent's image needs a docker command. Set images.dockerCli to docker:28-cli, and agents are given that image's, or use another image; see docs/reference/upstream-differences.md.",
+    hint: "The agent's image needs a docker command. Set images.dockerCli to docker:28-cli, and agents are given that image's, or use another image; see docs/servers/upstream.md.",
   },
   {
     code: 'DOCKER_CLI_TOO_OLD',
     text: /client version [\d.]+ is too old|Minimum supported API version/i,
-    hint: "The docker command in the agent's image is too old for this version of Docker. Set images.dockerCli to docker:28-cli, and agents are given that image's; see docs/reference/upstream-differences.md.",
+    hint: "The docker command in the agent's image is too old for this version of Docker. Set images.dockerCli to docker:28-cli, and agents are given that image's; see docs/servers/upstream.md.",
   },
   {
     code: 'AGENT_WITHOUT_CGROUPS',

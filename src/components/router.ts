@@ -1,4 +1,4 @@
-// Plans the router of an isolated cluster. docs/development/networking.md explains how it works.
+// Plans the router of an isolated cluster. docs/development/decisions.md explains how it works.
 import { locateDnsProxy, type RouterSpec, routerPort } from '#protocols/devcluster/router';
 import { encodeServerSettings } from '#protocols/devcluster/server-settings';
 import { formatIPv4, parseAddressRange, parseIPv4 } from '#support/net/ipv4';

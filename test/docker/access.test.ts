@@ -42,7 +42,7 @@ const dockerApiPort = 2375;
 /** Who on this machine gets through. Datagrams have no connection whose owner could be checked. */
 type Audience = 'owner' | 'everybody' | 'nobody' | 'unchecked';
 
-/** A port that is missing here fails the tests. Before you open one to others, list it in docs/cluster/security.md. */
+/** A port that is missing here fails the tests. Before you open one to others, list it in docs/cluster/access.md. */
 const audiences: Record<string, Audience> = {
   zookeeper: 'owner',
   'zookeeper-peer': 'owner',

@@ -29,7 +29,7 @@ interface Answer {
 }
 
 /**
- * The table of docs/reference/addresses.md: each row is a kind of task, each column a place to ask from. Every answer is one of
+ * The table of docs/apps/networking.md: each row is a kind of task, each column a place to ask from. Every answer is one of
  * the task's own protocol, since a forwarder takes connections before anybody listens.
  */
 describe.skipIf(none)('in a cluster in Docker', () => {

@@ -11,8 +11,8 @@ import { createWorkspace, type Workspace } from './workspace.ts';
 const playbook = block('playbook');
 const isThere = spawnSync('ansible-playbook', ['--version']).status === 0;
 
-describe.skipIf(skipped(isThere, 'the playbook of docs/guides/ansible.md', 'there is no ansible-playbook'))(
-  'the playbook of docs/guides/ansible.md',
+describe.skipIf(skipped(isThere, 'the playbook of docs/production/generate.md', 'there is no ansible-playbook'))(
+  'the playbook of docs/production/generate.md',
   () => {
     let workspace: Workspace;
     beforeAll(async () => {

@@ -1,4 +1,4 @@
-// Checks that the access rules of docs/cluster/security.md reach the processes that serve requests.
+// Checks that the access rules of docs/cluster/access.md reach the processes that serve requests.
 import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { get } from 'node:http';

@@ -1,4 +1,4 @@
-// Checks that a deployment applies the guard of docs/cluster/security.md. unit/features/jobs/internal/database-uses.test.ts covers its rules.
+// Checks that a deployment applies the guard of docs/cluster/access.md. unit/features/jobs/internal/database-uses.test.ts covers its rules.
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

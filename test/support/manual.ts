@@ -1,23 +1,23 @@
 import { readdirSync, readFileSync } from 'node:fs';
 
-const ansible = 'docs/guides/ansible.md';
-const cleaningUp = 'docs/ci/cleaning-up.md';
-const firstApp = 'docs/guides/first-app.md';
-const github = 'docs/ci/github.md';
-const gitlab = 'docs/ci/gitlab.md';
+const ansible = 'docs/production/generate.md';
+const cleaningUp = 'docs/testing/ci.md';
+const firstApp = 'docs/start/first-app.md';
+const github = 'docs/testing/ci.md';
+const gitlab = 'docs/testing/ci.md';
 const jsonOutput = 'docs/reference/json-output.md';
-const otherLanguages = 'docs/ci/other-languages.md';
+const otherLanguages = 'docs/testing/ci.md';
 const productionExample = 'examples/production/README.md';
 const repositoryExample = 'examples/repository/README.md';
-const serviceContainer = 'docs/ci/a-service-container.md';
-const team = 'docs/guides/onboarding.md';
-const testsAndCi = 'docs/guides/ci.md';
+const serviceContainer = 'docs/testing/ci.md';
+const team = 'docs/start/own-project.md';
+const testsAndCi = 'docs/testing/ci.md';
 const troubleshooting = 'docs/debugging/troubleshooting.md';
 
 /** The pages whose code blocks must all be run by a test or listed in `notRun`. */
 export const pages = [
   'README.md',
-  'docs/testing/failure-tests.md',
+  'docs/testing/testing.md',
   'docs/testing/scripting.md',
   'docs/testing/testing.md',
   ansible,
@@ -76,7 +76,7 @@ export const runBlocks = {
   runSetup: [team, 'sh setup.sh'],
   vitest: ['docs/testing/testing.md', 'web.spec.js'],
   ownProgram: ['docs/testing/testing.md', 'exec npm start'],
-  nodeTest: ['docs/testing/failure-tests.md', 'node --test'],
+  nodeTest: ['docs/testing/testing.md', 'node --test'],
   mockApp: ['docs/testing/testing.md', 'payments.marathon.mesos'],
   github: [github, 'setup-node'],
   githubContainer: [github, 'safe.directory'],
@@ -108,7 +108,7 @@ export const notRun: readonly (readonly [page: Page, text: string, reason: strin
     'cd examples/stack',
     'needs a registry; test/docker/stack-example.test.ts runs the same test',
   ],
-  ['docs/testing/failure-tests.md', 'node kill', "needs the reader's app; the page's failover test kills a node too"],
+  ['docs/testing/testing.md', 'node kill', "needs the reader's app; the page's failover test kills a node too"],
   [
     'docs/testing/testing.md',
     '--attach',

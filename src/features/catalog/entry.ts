@@ -97,7 +97,7 @@ export async function readEntry(folder: string): Promise<CatalogEntry> {
     'usage',
     'BAD_CATALOG_ENTRY',
     errors.map(({ line, message }) => `${file}:${line}: ${message}`).join('\n'),
-    { hint: 'docs/reference/catalog-entries.md lists the keys of the front matter.', details: errors },
+    { hint: 'docs/data/catalog.md lists the keys of the front matter.', details: errors },
   );
 }
 

@@ -77,7 +77,7 @@ async function assertFolder(path: string, displayName: string): Promise<string> 
   const stats = await stat(path).catch(() => undefined);
   if (stats?.isDirectory()) return path;
   throw new DevclusterError('notFound', 'NO_CATALOG_ENTRY', `There is no folder ${displayName}`, {
-    hint: 'An entry is a folder with Marathon definitions; docs/reference/catalog-entries.md shows one.',
+    hint: 'An entry is a folder with Marathon definitions; docs/data/catalog.md shows one.',
   });
 }
 

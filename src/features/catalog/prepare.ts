@@ -196,7 +196,7 @@ async function findDefinitionFile({ name, folder }: CatalogEntry, runtime: 'dock
         },
       )
     : new DevclusterError('usage', 'BAD_CATALOG_ENTRY', `${folder} holds no marathon.json (.yml, .yaml)`, {
-        hint: 'An entry has one, or docker.yml and process.yml for the two runtimes; see docs/reference/catalog-entries.md.',
+        hint: 'An entry has one, or docker.yml and process.yml for the two runtimes; see docs/data/catalog.md.',
       });
 }
 

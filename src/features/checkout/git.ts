@@ -133,6 +133,6 @@ function describeTrustRemedy(stderr: string): string {
   const command =
     /git config .*safe\.directory .+/.exec(stderr)?.[0] ?? 'git config --global --add safe.directory "$PWD"';
   return isInCi(process.env)
-    ? `The checkout belongs to another user than the CI job's. Add a step before devcluster's that runs \`${command}\`. docs/guides/ci.md leads to whole workflows.`
+    ? `The checkout belongs to another user than the CI job's. Add a step before devcluster's that runs \`${command}\`. docs/testing/ci.md leads to whole workflows.`
     : `The repository belongs to another user. If you trust that user, run \`${command}\`.`;
 }

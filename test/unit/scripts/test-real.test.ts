@@ -59,7 +59,7 @@ describe('npm run test:real -- --images FILE', () => {
     });
     expect(code).toBe(2);
     expect(said).toBe(
-      "nothing.yml can't be used:\n  there is no such file\nMend it and try again; docs/development/tested.md shows one.\n",
+      "nothing.yml can't be used:\n  there is no such file\nMend it and try again; docs/development/tests.md shows one.\n",
     );
   });
 });

@@ -1,7 +1,7 @@
 /**
  * The gate gives a node's upstream programs the checks of the embedded servers. NAT rules in the node's own network
  * namespace redirect connections from outside the cluster to the node host, which checks them and passes them on.
- * docs/development/networking.md has the reasons.
+ * docs/development/decisions.md has the reasons.
  */
 
 /** The port to which connections are redirected. Like the sidecar's, it is below the ports of tasks. */

@@ -39,7 +39,7 @@ export const appTopics = {
       'Run three instances': 'devcluster scale /web 3',
       'Stop an app, but keep its definition': 'devcluster scale /web 0',
     },
-    page: 'apps/managing-apps.md',
+    page: 'apps/deploying.md',
   },
   update: {
     description:
@@ -49,14 +49,14 @@ export const appTopics = {
       'Remove the variable': 'devcluster update /web --set env.LOG_LEVEL=',
       'Set the variable to an empty string': 'devcluster update /web --set \'env.LOG_LEVEL=""\'',
     },
-    page: 'apps/managing-apps.md',
+    page: 'apps/deploying.md',
   },
   'restart-app': {
     description:
       'Replaces all tasks of an app or a pod, and waits for the deployment. Unlike `restart`, it also works on ' +
       'a target.',
     examples: { 'Replace all tasks of an app': 'devcluster restart-app /web' },
-    page: 'apps/managing-apps.md',
+    page: 'apps/deploying.md',
   },
   rollback: {
     description:
@@ -65,12 +65,12 @@ export const appTopics = {
       'Undo the last change of an app': 'devcluster rollback /web',
       'Return to a commit from the history': 'devcluster rollback /web --to 4f2a9c1',
     },
-    page: 'apps/rolling-back.md',
+    page: 'apps/deploying.md',
   },
   history: {
     description: 'Lists the versions of an app that `rollback` can return to.',
     examples: { 'List the last five versions': 'devcluster history /web --limit 5' },
-    page: 'apps/rolling-back.md',
+    page: 'apps/deploying.md',
   },
   remove: {
     description:
@@ -81,7 +81,7 @@ export const appTopics = {
       'Remove two apps': 'devcluster remove /web /worker',
       'Remove a group': 'devcluster remove /samples',
     },
-    page: 'apps/managing-apps.md',
+    page: 'apps/deploying.md',
   },
   intercept: {
     description:

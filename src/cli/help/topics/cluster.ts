@@ -33,7 +33,7 @@ export const clusterTopics = {
         'the next `up`, until a `down --yes`.',
     ],
     yesSummary: 'skip the snapshot, and delete the secrets too',
-    page: 'data/removing-a-cluster.md',
+    page: 'data/data.md',
   },
   stop: {
     description: 'Stops the cluster, an app, a node or a service. Definitions and data are kept for `start`.',
@@ -46,7 +46,7 @@ export const clusterTopics = {
       'An app with a persistent volume gets time to write its data. A group stops in the reverse order of its ' +
         'dependencies.',
     ],
-    page: 'apps/managing-apps.md',
+    page: 'apps/deploying.md',
   },
   start: {
     description:
@@ -61,7 +61,7 @@ export const clusterTopics = {
       'A group starts in the order of its dependencies.',
       "After starting nodes, the command exits with 7 if an app doesn't come back.",
     ],
-    page: 'apps/managing-apps.md',
+    page: 'apps/deploying.md',
   },
   restart: {
     description:
@@ -73,11 +73,11 @@ export const clusterTopics = {
       'Restart Marathon on all nodes': 'devcluster restart marathon',
     },
     notes: ['A group restarts in the order of its dependencies.'],
-    page: 'apps/managing-apps.md',
+    page: 'apps/deploying.md',
   },
   node: {
     description: 'Makes a node fail, so that you can see how your apps cope.',
-    page: 'testing/failure-tests.md',
+    page: 'testing/testing.md',
     actions: {
       kill: {
         summary: 'crash a node',

@@ -11,7 +11,7 @@ export const inspectionTopics = {
       'Show where each task runs': 'devcluster apps --tasks',
     },
     notes: ['In a pipe, the incidents go to stderr.'],
-    page: 'apps/managing-apps.md',
+    page: 'apps/deploying.md',
   },
   status: {
     description:
@@ -26,7 +26,7 @@ export const inspectionTopics = {
     notes: [
       'The text fits one screen, and --json has everything. For an app on a target, use `devcluster apps --tasks`.',
     ],
-    page: 'apps/managing-apps.md',
+    page: 'apps/deploying.md',
   },
   logs: {
     description:
@@ -67,7 +67,7 @@ export const inspectionTopics = {
       'Print the environment of a node': 'devcluster exec node-1 -- env',
     },
     notes: ["The command starts in the task's sandbox or, in a DOCKER app, in the image's working directory."],
-    page: 'apps/managing-apps.md',
+    page: 'apps/deploying.md',
   },
   open: {
     description: 'Opens the console or an app in the browser. In a pipe, it prints the address instead.',

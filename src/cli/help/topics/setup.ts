@@ -11,7 +11,7 @@ export const setupTopics = {
       'Set it up from a script': 'devcluster onboard --yes --json',
     },
     notes: ['--yes answers all questions, except those that ask for a missing secret.'],
-    page: 'guides/onboarding.md',
+    page: 'start/own-project.md',
   },
   init: {
     description:
@@ -31,7 +31,7 @@ export const setupTopics = {
         'apps are deployed. It proposes build steps and catalog entries as comments, which --accept-proposals ' +
         "activates and --yes doesn't.",
     ],
-    page: 'reference/init.md',
+    page: 'cluster/init.md',
   },
   doctor: {
     description:
@@ -51,7 +51,7 @@ export const setupTopics = {
       'Write an archive that includes the output of the apps':
         'devcluster support-bundle --app-output -o report.tar.gz',
     },
-    page: 'cluster/security.md',
+    page: 'cluster/access.md',
   },
   generate: {
     description: 'Writes the cluster or its apps in a format that other tools read.',
@@ -68,7 +68,7 @@ export const setupTopics = {
         description: "Prints the cluster's nodes as an inventory for Ansible.",
         examples: { 'Write an inventory': 'devcluster generate inventory -o inventory.yml' },
         options: ['--output', '--in-nodes'],
-        page: 'guides/ansible.md',
+        page: 'production/generate.md',
       },
       compose: {
         summary: 'write the cluster as a Compose file',
@@ -86,13 +86,13 @@ export const setupTopics = {
         },
         arguments: { '[file...]': 'definitions, as for `deploy`' },
         options: ['--output', '--app', '--target'],
-        page: 'production/kubernetes.md',
+        page: 'production/generate.md',
       },
     },
   },
   images: {
     description: 'Manages the Docker images of the upstream programs, of the nodes, and of your apps.',
-    page: 'reference/upstream-differences.md',
+    page: 'servers/upstream.md',
     actions: {
       list: {
         summary: "list the upstream programs' images (default)",

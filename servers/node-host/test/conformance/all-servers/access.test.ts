@@ -1,4 +1,4 @@
-// Each embedded server applies the guards of docs/cluster/security.md at each of its ports.
+// Each embedded server applies the guards of docs/cluster/access.md at each of its ports.
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { hostname, tmpdir } from 'node:os';
