@@ -1,4 +1,4 @@
-// Runs the workflows of docs/ci on a checkout of examples/stack, on this machine or in a job's container.
+// Runs the workflows of docs/testing/ci.md on a checkout of examples/stack, on this machine or in a job's container.
 // Nothing is downloaded: the checkout has the results of `npm ci`, and the container borrows this machine's programs.
 import { existsSync, realpathSync } from 'node:fs';
 import { mkdir, rm, symlink, writeFile } from 'node:fs/promises';

@@ -8,7 +8,7 @@ import { valueOr } from '#support/errors';
 import type { StatusDocument } from '../../src/cluster/status.ts';
 import { parseListeners } from '../../src/runtime/allocation/listeners.ts';
 import { timeoutUnderTest } from '../support/deadline.ts';
-import { block } from '../support/manual.ts';
+import { block, commandsOf, parseTranscript } from '../support/manual.ts';
 import { skipped, skippedWithout } from '../support/skipped.ts';
 import { refusals } from './ask-as.ts';
 import { createPythonRunner, createRecipeJob, createRecipeRunner, listGithubCommands } from './ci-recipes.ts';
@@ -411,7 +411,7 @@ it.skipIf(none)('upstream programs serve a job through their gate, which refuses
   );
 });
 
-const recipes = "the CI guide's recipes";
+const recipes = 'the recipes of ci.md';
 const lacksExample =
   none ||
   skipped(postgresVersion !== undefined, recipes, 'install postgresql') ||
@@ -419,16 +419,23 @@ const lacksExample =
 
 describe.skipIf(lacksExample)(`${recipes} on examples/stack`, () => {
   const withMock = { 'payments.test.js': block('mockApp') };
+  const githubCommands = listGithubCommands(parse(block('github')).jobs.test.steps);
+
+  it("pass as the page's opening shows them", { tags: ['release'] }, async () => {
+    const runner = await createRecipeRunner({});
+    for (const { command, shown } of parseTranscript(block('testCommands')))
+      expect((await runner.runScript([command])).replace(/ +/g, ' ')).toContain(shown.replace(/…/, '').replace(/ +/g, ' '));
+  });
 
   it("pass on GitHub's runner, with the manual's mock", { tags: ['release'] }, async () => {
     const runner = await createRecipeRunner(withMock);
-    const output = await runner.runScript(listGithubCommands(parse(block('github')).jobs.test.steps));
+    const output = await runner.runScript(githubCommands);
     expect(output).toMatch(/Tests +2 passed.*pass 1/s);
   });
 
   it("pass in a container on GitHub, with the manual's mock", async () => {
     const job = await createRecipeJob({ files: withMock, owner: 1001 });
-    const output = await job.runScript(listGithubCommands(parse(block('githubContainer')).jobs.test.steps));
+    const output = await job.runScript([...listGithubCommands(parse(block('githubContainer'))), ...githubCommands]);
     expect(output).toMatch(/Tests +2 passed.*pass 1/s);
   });
 
@@ -440,20 +447,20 @@ describe.skipIf(lacksExample)(`${recipes} on examples/stack`, () => {
   });
 
   it("pass in GitLab's job with temporary clusters", { tags: ['release'] }, async () => {
-    const { default: defaults, test } = parse(block('gitlab'));
+    const { test } = parse(block('gitlab'));
     const job = await createRecipeJob({ owner: 0 });
-    expect(await job.runScript([...defaults.before_script, ...test.script])).toMatch(/Tests +1 passed.*pass 1/s);
+    expect(await job.runScript([...test.before_script, ...test.script])).toMatch(/Tests +1 passed.*pass 1/s);
   });
 
-  it("pass in GitLab's job with `up`, whose `after_script` leaves nothing", { tags: ['release'] }, async () => {
-    const { default: defaults, e2e } = parse(block('gitlab'));
+  it("leave no cluster of `up` if GitLab's `after_script` runs `down`", { tags: ['release'] }, async () => {
+    const { test } = parse(block('gitlab'));
+    const [setName = '', _trap, ...script] = commandsOf(block('cleanUpAfterJob'));
     const job = await createRecipeJob({ owner: 0 });
-    const variables = Object.entries(e2e.variables).map(([name, value]) => `export ${name}=${value}`);
-    expect(await job.runScript([...variables, ...defaults.before_script, ...e2e.script])).toContain('pass 1');
+    expect(await job.runScript([setName, ...test.before_script, ...script])).toContain('pass 1');
     expect(await listClusterObjects(`ci-${job.id}`)).not.toEqual([]);
     // None of the script's processes, such as the tunnel, is sure to last until `after_script`.
     await job.restart();
-    await job.runScript([...variables, ...e2e.after_script]);
+    await job.runScript([setName, 'npx --no -- devcluster down --yes']);
     expect(await listClusterObjects(`ci-${job.id}`)).toEqual([]);
   });
 
@@ -462,8 +469,7 @@ describe.skipIf(lacksExample)(`${recipes} on examples/stack`, () => {
     { tags: ['release'] },
     async () => {
       const runner = await createPythonRunner(pytest!);
-      const commands = listGithubCommands(parse(block('pythonWorkflow')).jobs.test.steps);
-      expect(await runner.runScript(commands)).toContain('1 passed');
+      expect(await runner.runScript(commandsOf(block('pythonCommands')))).toContain('1 passed');
     },
   );
 

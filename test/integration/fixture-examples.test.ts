@@ -168,9 +168,7 @@ describe('the example for vitest, with the packed package', () => {
   });
 });
 
-describe('the files to begin with in docs/testing/testing.md and docs/testing/testing.md', {
-  tags: ['release'],
-}, () => {
+describe('the files to begin with in docs/testing/testing.md', { tags: ['release'] }, () => {
   const readTest = (name: 'vitest' | 'nodeTest') => block(name).replace(/timeout: [\d_]+/, `timeout: ${deadlineMs}`);
 
   /** Both files are in one project, as for a reader. A block's first line names its file. */

@@ -1,6 +1,6 @@
 /** @module-tag release */
-// The blocks of docs/testing/scripting.md that read JSON output with jq.
-import { writeFileSync } from 'node:fs';
+// The blocks of scripting.md and json-output.md that read JSON output with jq, and the opening of generate.md.
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect } from 'vitest';
 import { block } from '../support/manual.ts';
@@ -17,6 +17,11 @@ describe.skipIf(skippedWithout('jq', title) || skippedWithout('python3', title))
     const app = { id: '/worker', cmd: 'exec sleep 1000', cpus: 0.1, mem: 32 };
     writeFileSync(join(workspace.folder, 'marathon.json'), JSON.stringify(app));
     expect(openReaderShell(workspace).run(block('deployAndCheck'))).toMatch(/^running$/m);
+  });
+
+  it("print an error's code, and the apps that run", async ({ workspace, cluster: _ }) => {
+    await deploy(workspace, { id: '/web', cmd: 'exec sleep 1000', cpus: 0.1, mem: 32 });
+    openReaderShell(workspace).replay(block('readErrorCode') + block('listRunningApps'));
   });
 
   it("restore the newest snapshot that `down` hasn't saved", async ({ workspace, cluster: _ }) => {
@@ -39,4 +44,10 @@ describe.skipIf(skippedWithout('jq', title) || skippedWithout('python3', title))
     writeFileSync(file, 'damaged');
     expect(shell.run(`(${block('restoreNewest')}echo continued); echo "exit $?"`)).toBe('exit 1\n');
   });
+});
+
+it("generate.md's opening writes the manifests of the notes project", ({ workspace }) => {
+  copyFileSync(new URL('../../examples/stack/marathon.json', import.meta.url), join(workspace.folder, 'marathon.json'));
+  openReaderShell(workspace).follow(block('manifests'));
+  expect(readFileSync(join(workspace.folder, 'manifests/web.yaml'), 'utf8')).toContain('kind: Deployment');
 });

@@ -1,37 +1,28 @@
 import { readdirSync, readFileSync } from 'node:fs';
 
-const ansible = 'docs/production/generate.md';
-const cleaningUp = 'docs/testing/ci.md';
+const ci = 'docs/testing/ci.md';
 const firstApp = 'docs/start/first-app.md';
-const github = 'docs/testing/ci.md';
-const gitlab = 'docs/testing/ci.md';
+const generate = 'docs/production/generate.md';
 const jsonOutput = 'docs/reference/json-output.md';
-const otherLanguages = 'docs/testing/ci.md';
 const productionExample = 'examples/production/README.md';
 const repositoryExample = 'examples/repository/README.md';
-const serviceContainer = 'docs/testing/ci.md';
+const scripting = 'docs/testing/scripting.md';
 const team = 'docs/start/own-project.md';
-const testsAndCi = 'docs/testing/ci.md';
+const testing = 'docs/testing/testing.md';
 const troubleshooting = 'docs/debugging/troubleshooting.md';
 
 /** The pages whose code blocks must all be run by a test or listed in `notRun`. */
 export const pages = [
   'README.md',
-  'docs/testing/testing.md',
-  'docs/testing/scripting.md',
-  'docs/testing/testing.md',
-  ansible,
-  cleaningUp,
+  ci,
   firstApp,
-  github,
-  gitlab,
+  generate,
   jsonOutput,
-  otherLanguages,
   productionExample,
   repositoryExample,
-  serviceContainer,
+  scripting,
   team,
-  testsAndCi,
+  testing,
   troubleshooting,
 ] as const;
 type Page = (typeof pages)[number];
@@ -45,14 +36,14 @@ export const runBlocks = {
   firstApp: [firstApp, '"id": "/my-app"'],
   firstCommands: [firstApp, 'deploy my-app.json'],
   endTour: [firstApp, 'ends the tour'],
-  stackTest: ['docs/testing/testing.md', 'buy milk'],
-  startAndStop: ['docs/testing/testing.md', 'mayEnd'],
-  seedAndClock: ['docs/testing/testing.md', 'cluster.advance'],
-  callWithRun: ['docs/testing/testing.md', 'DEVCLUSTER_URL_WEB'],
-  pruneTests: ['docs/testing/testing.md', 'prune --test'],
-  deployAndCheck: ['docs/testing/scripting.md', 'jq -r .state'],
-  restoreNewest: ['docs/testing/scripting.md', '.automatic'],
-  playbook: [ansible, 'ansible-playbook'],
+  stackTest: [testing, 'buy milk'],
+  callWithRun: [testing, 'DEVCLUSTER_URL_WEB'],
+  deployAndCheck: [scripting, 'jq -r .state'],
+  restoreNewest: [scripting, '.automatic'],
+  readErrorCode: [scripting, 'scale /nope'],
+  listRunningApps: [jsonOutput, 'apps --json'],
+  manifests: [generate, 'generate kubernetes'],
+  playbook: [generate, 'ansible-playbook'],
   createRepository: [firstApp, 'git init'],
   oneNodeConfig: [firstApp, 'runtime: process'],
   startOneNode: [firstApp, '127.91.15.1:8090'],
@@ -74,18 +65,20 @@ export const runBlocks = {
   teamConfig: [team, 'secrets:'],
   setupScript: [team, 'onboard --yes'],
   runSetup: [team, 'sh setup.sh'],
-  vitest: ['docs/testing/testing.md', 'web.spec.js'],
-  ownProgram: ['docs/testing/testing.md', 'exec npm start'],
-  nodeTest: ['docs/testing/testing.md', 'node --test'],
-  mockApp: ['docs/testing/testing.md', 'payments.marathon.mesos'],
-  github: [github, 'setup-node'],
-  githubContainer: [github, 'safe.directory'],
-  githubAction: [github, 'uses: OWNER/devcluster'],
-  gitlab: [gitlab, 'when: on_failure'],
-  pythonWorkflow: [otherLanguages, 'setup-python'],
-  cleanUpAfterJob: [cleaningUp, 'trap '],
+  vitest: [testing, 'web.spec.js'],
+  ownProgram: [testing, 'exec npm start'],
+  nodeTest: [testing, 'node --test'],
+  mockApp: [testing, 'payments.marathon.mesos'],
+  testCommands: [ci, '$ npm test'],
+  github: [ci, 'setup-node'],
+  githubContainer: [ci, 'safe.directory'],
+  githubAction: [ci, 'uses: OWNER/devcluster'],
+  gitlab: [ci, 'when: on_failure'],
+  pythonCommands: [ci, 'pip install'],
+  cleanUpAfterJob: [ci, 'trap '],
   wrongPortReason: [troubleshooting, 'It listens on'],
-  firstChecks: [troubleshooting, 'support-bundle'],
+  firstChecks: [troubleshooting, 'devcluster doctor'],
+  supportBundle: [troubleshooting, 'support-bundle'],
   largeDefinition: [troubleshooting, '"id": "/large"'],
   waitingApp: [troubleshooting, 'deploy large.json'],
   crashDefinition: [troubleshooting, '"id": "/crash"'],
@@ -98,45 +91,13 @@ const rebuildsDist = 'rebuilds dist/ under the other tests; packed-package.ts pa
 
 /** The blocks that can't run by themselves as written, and why. */
 export const notRun: readonly (readonly [page: Page, text: string, reason: string])[] = [
-  [
-    'docs/testing/testing.md',
-    'data: true',
-    'is a fragment; test/integration/fixture-library.test.ts makes the same calls',
-  ],
-  [
-    'docs/testing/testing.md',
-    'cd examples/stack',
-    'needs a registry; test/docker/stack-example.test.ts runs the same test',
-  ],
-  ['docs/testing/testing.md', 'node kill', "needs the reader's app; the page's failover test kills a node too"],
-  [
-    'docs/testing/testing.md',
-    '--attach',
-    "needs the reader's own tests; test/integration/attach.test.ts runs the option",
-  ],
-  ['docs/testing/testing.md', 'globalSetup', 'is a fragment of examples/vitest, which runs'],
-  ['docs/testing/testing.md', 'edit your app', 'never ends; test/integration/fixture-watch.test.ts runs watch mode'],
-  ['docs/testing/testing.md', 'node --test', 'is the script of examples/node-test, which runs'],
-  ['docs/testing/testing.md', 'joinCluster', 'is a fragment of examples/jest'],
-  ['docs/testing/testing.md', 'DEVCLUSTER_KEEP', 'needs a failing test, and would leave its cluster behind'],
-  [troubleshooting, 'usermod', "changes the user's groups"],
-  [troubleshooting, 'devcluster dns', "needs the reader's own app"],
-  [
-    'docs/testing/scripting.md',
-    'deploy --json',
-    'shows the shape of a result; released-outputs.test.ts checks the fields',
-  ],
-  ['docs/testing/scripting.md', 'scale /nope', 'shows the shape of an error'],
-  ['docs/testing/scripting.md', '--timeout 300', 'is an overview of options'],
-  [jsonOutput, 'apps | cat', 'shows a layout, with addresses that vary'],
-  [jsonOutput, '"kind": "ended"', 'is a fragment of JSON output'],
-  [serviceContainer, 'docker build', 'pulls its base image; test/docker/fixture.test.ts builds on a local one'],
+  [testing, 'data: true', 'is a fragment; test/integration/fixture-library.test.ts makes the same calls'],
+  [testing, 'globalSetup', 'is a fragment of examples/vitest, which runs'],
+  [generate, 'generate compose', "names its cluster 'demo'; test/docker/compose.test.ts runs a generated file"],
+  [ci, 'docker build', 'pulls its base image; test/docker/fixture.test.ts builds on a local one'],
   [productionExample, 'examples/production ~', 'writes to the home folder; the test makes its own copy'],
   [team, 'test-results', followedOnMainPath],
-  [testsAndCi, '$ npm test', followedOnMainPath],
   [team, 'npm pack', rebuildsDist],
-  [otherLanguages, 'npm pack', rebuildsDist],
-  [testsAndCi, 'COPY --from', 'pulls its images'],
 ];
 
 /** The commands that are left out of blocks that run, and why. */

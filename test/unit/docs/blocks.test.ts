@@ -25,11 +25,9 @@ it('every block that is said to run is used by a test', () => {
   expect(Object.keys(runBlocks).filter((name) => !tests.join().includes(`('${name}')`))).toEqual([]);
 });
 
-it.each(['docs/guides', 'docs/ci'])('checks the blocks of every page in %s', (folder) => {
-  const inFolder = readdirSync(new URL(`../../../${folder}`, import.meta.url)).map((name) => `${folder}/${name}`);
-  // test/docker/main-path.test.ts runs every block of these.
-  const followed = ['docs/guides/production-definitions.md', 'docs/guides/daily-loop.md'];
-  expect([...pages, ...followed]).toEqual(expect.arrayContaining(inFolder));
+it('checks the blocks of every page in docs/testing', () => {
+  const names = readdirSync(new URL('../../../docs/testing', import.meta.url));
+  expect(pages).toEqual(expect.arrayContaining(names.map((name) => `docs/testing/${name}`)));
 });
 
 it('splits a transcript into commands and their output', () => {
@@ -49,13 +47,10 @@ it.each([
   expect(findMissingLines(shown, actual)).toEqual(missing);
 });
 
-it.each(['docs/guides/onboarding.md', 'docs/ci/other-languages.md', 'docs/ci/a-service-container.md'])(
-  '%s uses the file that npm pack writes',
-  (page) => {
-    const { name, version } = JSON.parse(read('package.json'));
-    expect(new Set(read(page).match(/\w[\w.-]*\.tgz/g))).toEqual(new Set([`${name}-${version}.tgz`]));
-  },
-);
+it.each(['docs/start/own-project.md', 'docs/testing/ci.md'])('%s uses the file that npm pack writes', (page) => {
+  const { name, version } = JSON.parse(read('package.json'));
+  expect(new Set(read(page).match(/\w[\w.-]*\.tgz/g))).toEqual(new Set([`${name}-${version}.tgz`]));
+});
 
 it('docs/debugging/troubleshooting.md has no block that removes a cluster', () => {
   expect(blocksOf('docs/debugging/troubleshooting.md').join()).not.toContain('devcluster down');
@@ -65,22 +60,21 @@ it('docs/testing/testing.md shows the test of examples/stack', () => {
   expect(blocksOf('docs/testing/testing.md')).toContain(read('examples/stack/notes.test.js'));
 });
 
-it('docs/guides/daily-loop.md mounts only the folder from which the image of examples/stack runs its server', () => {
-  expect(read('docs/guides/daily-loop.md')).toContain('live: { folders: { src: /app/src } } # add this line');
+it('docs/start/own-project.md mounts only the folder from which the image of examples/stack runs its server', () => {
+  expect(read('docs/start/own-project.md')).toContain('live: { folders: { src: /app/src } } # add this line');
   expect(read('examples/stack/web/Dockerfile')).toContain('CMD ["node", "src/server.js"]');
 });
 
-it('the pages on CI only call scripts that examples/stack has', () => {
+it('docs/testing/ci.md only calls scripts that examples/stack has', () => {
   const { scripts } = JSON.parse(read('examples/stack/package.json'));
-  const texts = pages.filter((page) => /\bci\b/.test(page)).map(read);
-  const called = [...texts.join().matchAll(/npm run ([\w:-]+)/g)].map(([, name]) => name);
+  const called = [...read('docs/testing/ci.md').matchAll(/npm run ([\w:-]+)/g)].map(([, name]) => name);
   expect(called).toContain('test:e2e');
   expect(Object.keys(scripts)).toEqual(expect.arrayContaining(['test', ...called]));
 });
 
-it("docs/ci/github.md lists the GitHub action's inputs and outputs", () => {
+it("docs/testing/ci.md lists the GitHub action's inputs and outputs", () => {
   const { inputs, outputs } = parse(read('action.yml'));
-  const page = read('docs/ci/github.md');
+  const page = read('docs/testing/ci.md');
   // The action ignores `version`, and only accepts it so that older workflows keep running.
   const names = Object.keys({ ...inputs, ...outputs }).filter((name) => name !== 'version');
   expect(names.filter((name) => !page.includes(`\n|\`${name}\`|`))).toEqual([]);
