@@ -1,10 +1,11 @@
 /** @module-tag release */
-// Follows the four guides of the manual's main path from top to bottom, in one project. manual.test.ts says how pages are read.
+// Follows the manual's main path, docs/start/own-project.md, from top to bottom. manual.test.ts says how pages are read.
 import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
 import { bin } from '../integration/workspace.ts';
+import { block, parseTranscript } from '../support/manual.ts';
 import { skipped } from '../support/skipped.ts';
 import { noTerminal } from '../support/terminal.ts';
 import { postgresVersion } from './guide-images.ts';
@@ -19,12 +20,10 @@ const none =
   skipped(postgresVersion !== undefined && noTerminal() === undefined, title, 'install postgresql and python3') ||
   skipped(existsSync(driver), title, 'run `npm install --prefix test/runners`');
 
-const guides: Record<string, PageOptions> = {
-  'production-definitions': { notRun: [['cp -R', 'writes to the home folder; the test makes its own copy']] },
-  'daily-loop': { notRun: [['npm install', 'needs a registry; the test provides the driver']] },
-  onboarding: { notRun: [['npm pack', 'rebuilds dist/ under the other tests; the test links this checkout']] },
-  ci: {},
-};
+const notRun: PageOptions['notRun'] = [
+  ['cp -R', 'writes to the home folder; the test makes its own copy'],
+  ['npm install', 'needs a registry; the test provides the driver'],
+];
 
 const readFile = ({ folder }: Project, path: string) => readFileSync(join(folder, path), 'utf8');
 
@@ -60,19 +59,23 @@ it.skipIf(none)("leads from the definitions to passing tests, and to the example
   const options: PageOptions = {
     interrupted: ['--watch', 'intercept'],
     // The app reconnects to its database a moment after that has restarted.
-    repeated: ['curl http'],
+    repeated: ['curl "'],
     whileRunning: createSaver(),
   };
   const runCommand = createReader(project, options, '');
-  for (const [guide, guideOptions] of Object.entries(guides)) {
-    if (guide === 'onboarding') linkPackages(project);
-    for (const step of readSteps(guide, guideOptions)) {
-      if ('content' in step) project.writeFile(step.path, step.content);
-      else if ('excerpt' in step) project.editFile(step.path, step.excerpt);
-      else await runCommand(step);
-    }
+  const steps = readSteps('own-project', { notRun });
+  // Before its last step, which removes the cluster, the page says that the project is ready for the commands of ci.md.
+  steps.splice(-1, 0, ...parseTranscript(block('testCommands')));
+  for (const step of steps) {
+    // The page tells its reader to pin devcluster before this file is written.
+    if ('path' in step && step.path === '.gitignore') linkPackages(project);
+    if ('content' in step) project.writeFile(step.path, step.content);
+    else if ('excerpt' in step) project.editFile(step.path, step.excerpt);
+    // Each command runs in a shell of its own, so the page's variable is kept in the environment.
+    else if (step.command.startsWith('url=')) project.environment.url = project.runShell(`${step.command}; printf %s "$url"`);
+    else await runCommand(step);
   }
   expect(project.runShell('devcluster list --json')).toBe('[]\n');
-  // The topic pages start from the example's own file, so the guides must arrive at the same settings.
+  // The topic pages start from the example's own file, so the guide must arrive at the same settings.
   expect(parse(readFile(project, 'devcluster.yml'))).toEqual(exampleConfig);
 });

@@ -4,7 +4,7 @@
 // - A block below Part of **`devcluster.yml`** must be in that file. Its lines that end in `# add this line` are added.
 // - The commands of `console` and `sh` blocks run in a terminal. They must succeed, unless they show `error:`.
 // - The lines that a `console` block shows must appear in that order. Times, ports and ids may differ, and `…` is any text.
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { skipped } from '../support/skipped.ts';
@@ -23,14 +23,6 @@ const none =
 
 const pagesFolder = join(import.meta.dirname, 'manual-pages');
 const pages = readdirSync(pagesFolder).map((file) => basename(file, '.ts'));
-
-it('notes-project.md shows the files of examples/stack as they are', () => {
-  const files = readSteps('notes-project', {}).filter((step) => 'content' in step);
-  const pathOf = (path: string) => join(import.meta.dirname, '../../examples/stack', path);
-  const shown = files.filter(({ path }) => existsSync(pathOf(path)));
-  expect(shown).not.toEqual([]);
-  expect(shown).toEqual(shown.map(({ path }) => ({ path, content: readFileSync(pathOf(path), 'utf8') })));
-});
 
 describe('an excerpt', () => {
   const content = 'a:\n  b: 1\nc: 2\n';

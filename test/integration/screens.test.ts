@@ -14,6 +14,16 @@ import { createWorkspace, type Workspace } from './workspace.ts';
 const none = skippedWithout('python3', 'screens') || skippedWithout('git', 'screens');
 const ctrlC = '\u0003';
 const server = `http.createServer((_, response) => response.end('hi')).listen(process.env.PORT0, process.env.HOST)`;
+/** Also listens where the check MESOS_HTTP calls, and logs each request. */
+const loggingServer = `for (const host of new Set([process.env.HOST, '127.0.0.1'])) http.createServer((request, response) => { console.log(request.url); response.end('hi') }).listen(process.env.PORT0, host)`;
+const tourCommands = [
+  'devcluster deploy my-app.json',
+  'devcluster open /my-app',
+  'devcluster apps',
+  'devcluster logs /my-app',
+  'devcluster update /my-app --set env.COLOR=tomato',
+  'devcluster rollback /my-app',
+];
 const healthChecks = [{ protocol: 'HTTP', path: '/', intervalSeconds: 1 }];
 
 /** The narrow window is the stricter one. The tables of `up` and `apps`, whose layout depends on the width, get both. */
@@ -62,11 +72,9 @@ describe.skipIf(none)('a terminal', () => {
         expect(text).toMatch(/\nCluster '\S+' is ready in [\d.]+ s$/);
         expect(await terminal.screen.countRows()).toBeLessThan(40);
 
-        save('my-app.json', block('firstApp'));
+        saveApp('my-app', { instances: 2, healthChecks: [{ protocol: 'MESOS_HTTP', path: '/', intervalSeconds: 1 }], cmd: `exec node -e "${loggingServer}"` });
         const url = /http:\/\/my-app\.[\w-]+\.localhost:\d+\//;
-        for (const command of commandsOf(block('firstCommands')).filter(
-          (line) => !/^devcluster (env|stop|node|start)/.test(line),
-        )) {
+        for (const command of tourCommands) {
           const screen = await typist.run(command);
           if (/ (deploy|apps|open)\b/.test(command)) expect(screen).toMatch(url);
           if (/ deploy /.test(command)) await expectUrlsToAnswer(workspace, screen);
@@ -241,7 +249,7 @@ describe.skipIf(none)('a terminal', () => {
     });
 
     it("`intercept` shows the app's URL and the command's output", async () => {
-      save('my-app.json', block('firstApp'));
+      saveApp('my-app');
       await workspace.with({ folder: project }).run('deploy', 'my-app.json', '--json').json();
       save('local.js', `const http = require('node:http'); ${server}; console.log('local')`);
       const interception = typist.start('exec devcluster intercept /my-app -- node local.js');
