@@ -71,8 +71,6 @@ it.skipIf(none)("leads from the definitions to passing tests, and to the example
     if ('path' in step && step.path === '.gitignore') linkPackages(project);
     if ('content' in step) project.writeFile(step.path, step.content);
     else if ('excerpt' in step) project.editFile(step.path, step.excerpt);
-    // Each command runs in a shell of its own, so the page's variable is kept in the environment.
-    else if (step.command.startsWith('url=')) project.environment.url = project.runShell(`${step.command}; printf %s "$url"`);
     else await runCommand(step);
   }
   expect(project.runShell('devcluster list --json')).toBe('[]\n');

@@ -33,7 +33,8 @@ async function createProject({ nodes = 1 } = {}): Promise<Workspace> {
   await symlink(bin, pathOf('node_modules/.bin/devcluster'));
   const scripts = { start: 'node server.js', 'test:e2e': 'echo at $DEVCLUSTER_URL_LIBRARY_WEB' };
   await writeFile(pathOf('package.json'), JSON.stringify({ scripts }));
-  await writeFile(pathOf('devcluster.yml'), `${block('shopConfig').replace('shop', workspace.cluster)}nodes: ${nodes}\n`);
+  const config = block('shopConfig').replace('shop', workspace.cluster);
+  await writeFile(pathOf('devcluster.yml'), `${config}nodes: ${nodes}\n`);
   await writeFile(pathOf('server.js'), block('helloServer'));
   await writeFile(pathOf('marathon.json'), block('helloDefinition'));
   return workspace;

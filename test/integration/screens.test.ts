@@ -72,7 +72,11 @@ describe.skipIf(none)('a terminal', () => {
         expect(text).toMatch(/\nCluster '\S+' is ready in [\d.]+ s$/);
         expect(await terminal.screen.countRows()).toBeLessThan(40);
 
-        saveApp('my-app', { instances: 2, healthChecks: [{ protocol: 'MESOS_HTTP', path: '/', intervalSeconds: 1 }], cmd: `exec node -e "${loggingServer}"` });
+        saveApp('my-app', {
+          instances: 2,
+          cmd: `exec node -e "${loggingServer}"`,
+          healthChecks: [{ protocol: 'MESOS_HTTP', path: '/', intervalSeconds: 1 }],
+        });
         const url = /http:\/\/my-app\.[\w-]+\.localhost:\d+\//;
         for (const command of tourCommands) {
           const screen = await typist.run(command);

@@ -4,10 +4,11 @@ const ci = 'docs/testing/ci.md';
 const firstApp = 'docs/start/first-app.md';
 const generate = 'docs/production/generate.md';
 const jsonOutput = 'docs/reference/json-output.md';
+/** test/docker/main-path.test.ts follows this page from top to bottom, so it isn't in `pages`. */
+const ownProject = 'docs/start/own-project.md';
 const productionExample = 'examples/production/README.md';
 const repositoryExample = 'examples/repository/README.md';
 const scripting = 'docs/testing/scripting.md';
-const team = 'docs/start/own-project.md';
 const testing = 'docs/testing/testing.md';
 const troubleshooting = 'docs/debugging/troubleshooting.md';
 
@@ -21,21 +22,16 @@ export const pages = [
   productionExample,
   repositoryExample,
   scripting,
-  team,
   testing,
   troubleshooting,
 ] as const;
-type Page = (typeof pages)[number];
+type Page = (typeof pages)[number] | typeof ownProject;
 
 /** The blocks that tests run, each with a text that no other block of its page has. */
 export const runBlocks = {
   start: ['README.md', 'npm ci && '],
   openAndDown: ['README.md', 'npm test'],
   ownRepository: ['README.md', 'init --from'],
-  startTour: [firstApp, 'Servers:'],
-  firstApp: [firstApp, '"id": "/my-app"'],
-  firstCommands: [firstApp, 'deploy my-app.json'],
-  endTour: [firstApp, 'ends the tour'],
   stackTest: [testing, 'buy milk'],
   callWithRun: [testing, 'DEVCLUSTER_URL_WEB'],
   deployAndCheck: [scripting, 'jq -r .state'],
@@ -45,13 +41,13 @@ export const runBlocks = {
   manifests: [generate, 'generate kubernetes'],
   playbook: [generate, 'ansible-playbook'],
   createRepository: [firstApp, 'git init'],
-  oneNodeConfig: [firstApp, 'runtime: process'],
-  startOneNode: [firstApp, '127.91.15.1:8090'],
+  shopConfig: [firstApp, 'runtime: process'],
+  startShop: [firstApp, '127.91.15.1:8090'],
   helloServer: [firstApp, 'node:http'],
   helloDefinition: [firstApp, '"id": "/hello"'],
-  deployHello: [firstApp, 'logs /hello'],
+  deployHello: [firstApp, 'logs hello'],
   changeHello: [firstApp, 'devcluster diff'],
-  addDatabase: [firstApp, 'catalog add'],
+  killNode: [firstApp, 'node kill'],
   removeFirstCluster: [firstApp, '$ devcluster down'],
   initBuild: [repositoryExample, '--build'],
   writtenBuild: [repositoryExample, 'variables:\n  INSTANCES'],
@@ -62,9 +58,8 @@ export const runBlocks = {
   runProduction: [productionExample, 'devcluster apps'],
   patch: [productionExample, 'env.SMTP_HOST: localhost'],
   diffPatch: [productionExample, 'devcluster diff'],
-  teamConfig: [team, 'secrets:'],
-  setupScript: [team, 'onboard --yes'],
-  runSetup: [team, 'sh setup.sh'],
+  setupScript: [ownProject, 'onboard --yes'],
+  runSetup: [ownProject, 'sh setup.sh'],
   vitest: [testing, 'web.spec.js'],
   ownProgram: [testing, 'exec npm start'],
   nodeTest: [testing, 'node --test'],
@@ -86,9 +81,6 @@ export const runBlocks = {
   crashOutput: [troubleshooting, 'logs /crash'],
 } as const satisfies Record<string, readonly [Page, string]>;
 
-const followedOnMainPath = 'needs the earlier guides; test/docker/main-path.test.ts follows them all';
-const rebuildsDist = 'rebuilds dist/ under the other tests; packed-package.ts packs without scripts';
-
 /** The blocks that can't run by themselves as written, and why. */
 export const notRun: readonly (readonly [page: Page, text: string, reason: string])[] = [
   [testing, 'data: true', 'is a fragment; test/integration/fixture-library.test.ts makes the same calls'],
@@ -96,8 +88,6 @@ export const notRun: readonly (readonly [page: Page, text: string, reason: strin
   [generate, 'generate compose', "names its cluster 'demo'; test/docker/compose.test.ts runs a generated file"],
   [ci, 'docker build', 'pulls its base image; test/docker/fixture.test.ts builds on a local one'],
   [productionExample, 'examples/production ~', 'writes to the home folder; the test makes its own copy'],
-  [team, 'test-results', followedOnMainPath],
-  [team, 'npm pack', rebuildsDist],
 ];
 
 /** The commands that are left out of blocks that run, and why. */

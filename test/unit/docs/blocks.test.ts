@@ -47,9 +47,9 @@ it.each([
   expect(findMissingLines(shown, actual)).toEqual(missing);
 });
 
-it.each(['docs/start/own-project.md', 'docs/testing/ci.md'])('%s uses the file that npm pack writes', (page) => {
+it('docs/testing/ci.md uses the file that npm pack writes', () => {
   const { name, version } = JSON.parse(read('package.json'));
-  expect(new Set(read(page).match(/\w[\w.-]*\.tgz/g))).toEqual(new Set([`${name}-${version}.tgz`]));
+  expect(new Set(read('docs/testing/ci.md').match(/\w[\w.-]*\.tgz/g))).toEqual(new Set([`${name}-${version}.tgz`]));
 });
 
 it('docs/debugging/troubleshooting.md has no block that removes a cluster', () => {
