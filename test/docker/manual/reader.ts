@@ -1,5 +1,6 @@
 // Types a page's commands into a terminal, and checks what remains on its screen.
 import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, vi } from 'vitest';
 import { valueOr } from '#support/errors';
 import { processesNaming } from '../../integration/workspace.ts';
@@ -15,9 +16,13 @@ const shownPorts = { balancer: '.localhost:8187', app: '.localhost:30287' };
 /** Each attempt reads a whole screen or runs a command, so attempts are less frequent than those of `eventually`. */
 const repeatUntilPassed = (check: () => Promise<void>) => vi.waitFor(check, { timeout: deadlineMs, interval: 200 });
 
-/** Returns a function that runs one command of a page, in a shell of its own that starts in the project's folder. */
+/**
+ * Returns a function that runs one command of a page, in a shell of its own that starts in the project's folder.
+ * After a command of the form `NAME=$(…)`, the later commands have that variable.
+ */
 export function createReader(project: Project, options: PageOptions, upOutput: string) {
-  const { cluster, folder, home, environment } = project;
+  const { cluster, folder, home } = project;
+  const environment = { ...project.environment };
   const values = new Map<string, string>();
   for (const [, host = '', port = ''] of upOutput.matchAll(/http:\/\/(\S+)(\.localhost:\d+)/g))
     values.set(host.includes('example.com') ? shownPorts.balancer : shownPorts.app, port);
@@ -63,7 +68,15 @@ export function createReader(project: Project, options: PageOptions, upOutput: s
     }
   }
 
+  async function assignVariable(name: string, assignment: string): Promise<void> {
+    const file = join(home, 'variable');
+    await runToEnd({ command: `${assignment} && printf %s "$${name}" > '${file}'`, shown: '' });
+    environment[name] = readFileSync(file, 'utf8');
+  }
+
   return (step: CommandStep): Promise<void> => {
+    const [, assignment, name] = /^((\w+)=\$\(.*\))(\s+#.*)?\s*$/.exec(step.command) ?? [];
+    if (assignment && name) return assignVariable(name, assignment);
     if (isListed(step, options.interrupted)) return runUntilShown(step);
     return isListed(step, options.repeated) ? repeatUntilPassed(() => runToEnd(step)) : runToEnd(step);
   };

@@ -1,6 +1,6 @@
 /**
  * What marathon-lb 9e669ec answered with HAProxy 2.6.12 and `--haproxy-map`, for the same apps in the group `external`.
- * A row with `differs` is an intended difference, which docs/apps/networking.md lists. Recorded ports stand for free ones.
+ * A row with `differs` is an intended difference, which docs/apps/load-balancer.md lists. Recorded ports stand for free ones.
  */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { timeoutUnderTest } from '#test/support/deadline';

@@ -1,3 +1,0 @@
-import type { PageOptions } from '../manual/page.ts';
-
-export const options: PageOptions = {};
