@@ -8,58 +8,61 @@ swc.parseFileSync = (file, options) => {
   return swc.parseSync(source, { ...options, tsx: file.endsWith('.tsx') });
 };
 
-/** The folders of src/, top to bottom. Of these, cli and fixture don't import each other. */
+/** The folders of src/, top to bottom, with their texts for architecture.md. cli and fixture don't import each other. */
 const layers = [
-  'console',
-  'cli',
-  'fixture',
-  'features',
-  'cluster',
-  'runtime',
-  'topology',
-  'components',
-  'config',
-  'clients',
-  'compatibility',
+  'console', // the console's page, which runs in browsers: pure functions in `model/`, state and requests in `data/`
+  'cli', // the commands, their parser and their help; output and prompts are in `terminal/`
+  'fixture', // the library for tests: `startCluster()`, and the support for test runners
+  'features', // the work that the commands and the library share
+  'cluster', // `up`, `down`, `status`, faults, and the cluster's stored state and data
+  'runtime', // where nodes run: local processes or Docker containers, and their addresses and ports
+  'topology', // pure functions that compute the plan from the configuration and the allocation
+  'components', // for each component, its configuration and its readiness probe
+  'config', // the table of settings, and the schema, defaults and rules of `devcluster.yml`
+  'clients', // clients of Marathon, Mesos and DNS, for upstream and embedded servers
+  'compatibility', // the migrations that convert what earlier releases stored into today's form
 ];
 
-/** The folders of src/features/, top to bottom, as in the table of docs/development/architecture.md. */
+/**
+ * The folders of src/features/, top to bottom. Each comment has the file to start at and what the feature does, from which
+ * `npm run generate` writes the table of docs/development/architecture.md.
+ */
 const features = [
-  'reports',
-  'temporary',
-  'watch',
-  'project',
-  'deploy',
-  'init',
-  'kubernetes',
-  'urls',
-  'app-lifecycle',
-  'down',
-  'snapshots',
-  'trash',
-  'recovery',
-  'intercept',
-  'rollout',
-  'volumes',
-  'jobs',
-  'catalog',
-  'loading',
-  'preflight',
-  'planner',
-  'outdated',
-  'versions',
-  'app-state',
-  'incidents',
-  'activity',
-  'diagnosis',
-  'tasks',
-  'pulls',
-  'builds',
-  'targets',
-  'app-index',
-  'secrets',
-  'definitions',
-  'checkout',
+  'reports', // write.ts: what is saved when a test or a temporary cluster fails
+  'temporary', // cluster.ts: the clusters of `run` and the library, which end with their owner
+  'watch', // watch.ts: `deploy --watch`: deploys each save, and follows output, incidents and the apps' state
+  'project', // up.ts (core): what `up` deploys on its cluster: samples, catalog entries and `apps`
+  'deploy', // deploy.ts (core): `deploy`, `diff` and `catalog add`, from files to running apps
+  'init', // init-from.ts: `init --from`: searches a repository, and proposes a `devcluster.yml`
+  'kubernetes', // convert.ts: `generate kubernetes`
+  'urls', // forwarder.ts: local ports that lead to an app's tasks, for `run` and the library
+  'app-lifecycle', // stop.ts: `stop`, `start` and `restart` of an app, a pod or a group
+  'down', // down.ts: `down`: whether a cluster's data is saved, kept or deleted
+  'snapshots', // save.ts: `snapshot save` and `restore`, and the copy that `down` saves
+  'trash', // restore.ts: the data of removed apps, and `trash restore`
+  'recovery', // stopped-writers.ts: stops and starts apps for a save or a restore, and finishes an interrupted one
+  'intercept', // intercept.ts: `intercept`: a local command takes an app's place
+  'rollout', // run-deployment.ts (core): one change sent to Marathon: submit it, wait, decide, roll back
+  'volumes', // graceful-stop.ts: the nodes that hold volumes, and stopping apps so that their data is consistent
+  'jobs', // prepare.ts: `job run`, the migrations of `prepare`, and their guard against production
+  'catalog', // prepare.ts: the catalog's entries: find one, fill it in, and describe its data
+  'loading', // load.ts (core): from files, commands and objects to checked definitions with images
+  'preflight', // internal/checks.ts (core): the warnings and refusals before a deployment
+  'planner', // plan.ts (core): whether an app is kept, scaled, replaced, created or removed, and why
+  'outdated', // find.ts: which files and secrets have changed since a task started, for the planner and `status`
+  'versions', // history.ts (core): how two definitions differ, which code a version runs, `history` and `rollback`
+  'app-state', // judge.ts (core): what state an app or a pod is in
+  'incidents', // collect.ts: what goes wrong while an app runs: crashes, failed requests and lookups
+  'activity', // read.ts: the servers' records of what has happened, for `events`
+  'diagnosis', // diagnose.ts (core): why an app isn't running
+  'tasks', // logs.ts (core): an app's tasks and their output, for `logs`
+  'pulls', // pull.ts (core): pulls the missing images of apps with the user's `docker login`
+  'builds', // images.ts (core): images from Dockerfiles, and the commands that precede them
+  'targets', // destination.ts (core): the Marathon that a command acts on: the user's cluster, or a target
+  'app-index', // list.ts: the ids and names of the project's apps, deployed or not, for advice and completion
+  'secrets', // configured.ts: the sources of a cluster's secrets
+  'definitions', // definition.ts (core): reading, rendering, patching and validating apps' definitions
+  'checkout', // git.ts (core): the user's files as git sees them, and the repository's own commands
 ];
 
 /** The folders of src/cli/, top to bottom. */

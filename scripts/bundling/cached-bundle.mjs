@@ -1,4 +1,6 @@
 // Builds a program as one bundle, V8's code cache of it, and the loader that brings the two together.
+// Only the Node.js that has built a cache uses it, since V8 accepts that of another minor version and then crashes.
+// Filling the caches from a running cluster would speed commands up a little, but an installation shouldn't open ports.
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';

@@ -1,5 +1,7 @@
 // npm run mutate -- BASE [COUNT [SEED]] [--all]: plants random faults, one at a time, in the lines of the sources that were
 // added since the commit BASE, and lists those that the quick tests don't notice. With --all, every test takes part.
+// It can overlook a test: it doesn't see what runs in containers, and of many tests that reach a fault it runs the
+// shortest.
 import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,12 +1,31 @@
-// Draws the picture in docs/development/architecture.md: the parts, the folders of src/, and what imports what.
+// Writes the generated parts of docs/development/architecture.md: the picture of what imports what, and two tables.
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { listSourceFiles } from '../parts.mjs';
 import { root } from '../steps.mjs';
+import { code, withTable } from './markdown.mjs';
 
-/** Returns the page with the picture as it should be now. */
-export function withPicture(text) {
-  return text.replace(/(?<=^```mermaid\n).*?(?=^```$)/ms, drawPicture);
+/** Returns the page as it should be now. */
+export function withMap(text) {
+  const features = readCommentedList('features').map(([name, comment]) => {
+    const [, file, core, purpose] = /^(\S+)( \(core\))?: (.*)/.exec(comment);
+    return [`[${code(name)}](../../src/features/${name}/${file})`, core ? 'core' : '', purpose];
+  });
+  const folders = readCommentedList('layers').map(([name, comment]) => [code(`${name}/`), comment]);
+  const drawn = text.replace(/(?<=^```mermaid\n).*?(?=^```$)/ms, drawPicture);
+  const withFeatures = withTable(drawn, 'features', ['Feature', '', 'Does'], features);
+  return withTable(withFeatures, 'folders', ['Folder', 'Holds'], folders);
+}
+
+/** Reads the names in a list of the import rules, each with its comment. */
+function readCommentedList(name) {
+  const rules = readFileSync(join(root, '.dependency-cruiser.cjs'), 'utf8');
+  const [, list] = new RegExp(`const ${name} = \\[\n(.*?)\n\\];`, 's').exec(rules);
+  return list.split('\n').map((line) => {
+    const match = /'(.+?)', \/\/ (.+)/.exec(line);
+    if (!match) throw new Error(`${line.trim()} in .dependency-cruiser.cjs needs a comment for the architecture page`);
+    return match.slice(1);
+  });
 }
 
 function drawPicture() {

@@ -7,6 +7,7 @@
 // upgrade is to be tried, others under `upgrade`. Images of a registry are pulled, those built on this machine are taken
 // as they are, and a component without one is embedded. Without either the stand-ins are used. Needs a Docker engine.
 // What came of it is in test-artifacts/real-programs.md.
+// One of its frameworks uses libmesos, if PYTHON2 names a Python that can import `mesos.scheduler`.
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

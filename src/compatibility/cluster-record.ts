@@ -55,7 +55,7 @@ export function upgradeClusterRecord<R extends StoredRecord>(stored: R): R {
   return steps.reduce((record, step) => step(record), stored);
 }
 
-/** Adds the settings that the first release of 0.1.0 didn't have, with values that match how its clusters ran. */
+/** Adds the settings that 0.1.0 (57d14b0) didn't have, with values that match how its clusters ran. */
 function addSettings<R extends StoredRecord>(record: R): R {
   const network = { share: false, credentials: false, pages: [], ...record.config.network };
   return { ...record, config: { catalog: [], ...record.config, network } };

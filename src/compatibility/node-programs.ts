@@ -86,7 +86,7 @@ export function describeIncompatibleNodes(cluster: string): string {
   return `The nodes of '${cluster}' are from before 0.${oldestCompatibleMinor}.0`;
 }
 
-/** The first release's local nodes admitted every user. Only the missing stamp hints at it, which the second lacks too. */
+/** The local nodes of 0.1.0 (57d14b0) admitted every user. Only the missing stamp hints at it, which b77af15 lacks too. */
 export function mayHaveOpenLocalNodes({ runtime, writtenBy }: Stamped & { runtime: string }): boolean {
   return runtime === 'process' && !writtenBy;
 }

@@ -1,7 +1,7 @@
 import type { Build } from '#support/package/build-info';
 
 /**
- * A stored record that names the build which wrote it. Records of the first two releases, both 0.1.0, have no such
+ * A stored record that names the build which wrote it. Records of 0.1.0 (57d14b0 and b77af15) have no such
  * stamp, and are recognised by their content.
  *
  * Some formats can't hold a stamp, so it is stored elsewhere:

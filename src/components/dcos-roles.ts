@@ -1,3 +1,5 @@
+// DC/OS' roles are static reservations. Splitting a node between the roles would make large apps unplaceable, so each
+// node offers everything twice, and the embedded master withholds a port that the other role holds.
 import type { ClusterConfig } from '../config/types.ts';
 import type { Settings } from './context.ts';
 

@@ -3,6 +3,8 @@
 //
 // A clone below the configuration file's folder counts as a part of the project, since some teams keep one
 // devcluster.yml above several repositories.
+//
+// The checkout is read from git's files, since starting git would slow every command down.
 import { dirname } from 'node:path';
 import { type Checkout, findCheckout, toRealPath } from '#support/files/checkout';
 import { folderContains } from '#support/files/links';

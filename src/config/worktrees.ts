@@ -1,4 +1,8 @@
 // With `worktrees: separate`, each linked git worktree has a cluster of its own.
+//
+// The working directory chooses the cluster, unless `--config` names a file: a worktree inside the main checkout may
+// find the main checkout's devcluster.yml, and its `down` must not remove that checkout's cluster. A cluster records at
+// its creation that it belongs to a worktree, so its ports and snapshots don't depend on where a later `-c` is typed.
 import { createHash } from 'node:crypto';
 import { basename } from 'node:path';
 import type { LinkedWorktree } from '#support/files/git-worktree';

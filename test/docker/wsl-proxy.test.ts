@@ -1,4 +1,6 @@
 // Under WSL, a proxy before the daemon looks up the paths of bind mounts in the distribution, which has no folder of the daemon's.
+// Sources: src/go/wsl-helper/pkg/dockerproxy of rancher-sandbox/rancher-desktop, and for Docker Desktop only its users'
+// reports. What WSL relays is known from the two files localhost.cpp of microsoft/WSL.
 import { mkdirSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -1,5 +1,9 @@
 // npm run test:frameworks -- NAME: runs a real framework on a cluster of three nodes, takes the leading master from it, and
 // waits for its end. Its programs are found by variables; without them it says what is missing.
+//
+// Frameworks in Java are built with Mesos' jar 1.11.0: Chronos and Singularity with Java 8, and Kafka with Java 17 and
+// Scala 2.11. ArangoDB's needs the `Resources` class of Mesos 1.0.4, and runs without HAProxy, with a stub as its
+// database. Spark is tested as PySpark in client mode.
 import { spawn } from 'node:child_process';
 import { startCluster } from '../../dist/fixture.js';
 import { frameworks } from './known.mjs';

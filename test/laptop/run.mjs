@@ -1,5 +1,10 @@
 // npm run test:laptop: installs the packed package in a machine like a user's, and runs checks.mjs there.
 // The machine has Debian 13 with systemd, cgroup v2 and Docker, and no network beyond the link to this script.
+//
+// It needs root on Debian for amd64, 4 GB of memory, and the packages of requirements.mjs. The first run builds an
+// image from apt's mirror, and later runs boot a copy offline; delete ~/.cache/devcluster-laptop to build it again. The
+// machine has one CPU, and neither swap nor the cpuset controller. Its kernel doesn't boot on a processor with Intel's
+// AMX (`amx_tile` in /proc/cpuinfo), and then logs "ptrace set fp regs failed".
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { constants, homedir } from 'node:os';
 import { join, resolve } from 'node:path';

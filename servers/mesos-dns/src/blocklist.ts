@@ -1,3 +1,5 @@
+// Commands read the blocked look-ups from this server, since a new type of Marathon event could break clients. Local
+// processes don't fall back to the machine's nameservers, which would resolve blocked names while Mesos-DNS is down.
 import { type BlockedLookup, findBlockingPattern } from '#protocols/devcluster/blocked-names';
 import type { Logger } from '#support/logging/logger';
 import { parseSearchDomains } from '#support/net/resolv-conf';

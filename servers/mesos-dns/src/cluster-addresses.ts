@@ -1,3 +1,5 @@
+// A task in a named network also joins the cluster's network, and no address is reachable from both. Most programs take
+// a task's first address, so nodes and tasks get the one in the cluster's network.
 import { selectClosestAddress } from '#support/net/closest-address';
 import type { MesosState, StateTask } from './state.ts';
 

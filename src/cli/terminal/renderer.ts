@@ -1,4 +1,6 @@
-/** The one owner of a command's terminal. It keeps all printed text apart from the spinners of the running steps. */
+// The one owner of a command's terminal. It keeps all printed text apart from the spinners of the running steps.
+// listr2's default renderer doesn't fit: it erases by counting rows, which goes wrong when the window is resized, and
+// it holds back all other output while it draws, which `--watch` can't afford.
 import type { Progress, Step } from '#support/logging/progress';
 import type { Variables } from '#support/processes/variables';
 import { sanitizeForTerminal } from '#support/text/terminal-text';

@@ -1,4 +1,6 @@
 // Stops apps and pods by scaling them to 0, and records their numbers of instances for `start`.
+// That works with every Marathon, and `up` and `deploy` need no special case. Each member of a group gets its own
+// deployment, since Marathon would stop them in the order in which it starts them.
 
 import { listAffectedIds } from '#protocols/marathon/workload';
 import { poll } from '#support/async/poll';

@@ -1,4 +1,6 @@
 // Records in a label what an entry's data was created with, and warns of options and versions that don't fit that data.
+// The label follows the app through the trash and snapshots. A mismatch isn't an error, since the user may have made
+// the change with SQL.
 
 import type { AppInfo } from '#protocols/marathon/types';
 import { adaptCommands } from '#support/command-lines';

@@ -1,4 +1,5 @@
 // Finds the installed catalog entries, and their URLs, among Marathon's apps.
+// The catalog keeps no state except the apps' labels, so it works on any Marathon, and leaves nothing behind.
 
 import { catalogEntryLabel } from '#protocols/devcluster/graceful-stops';
 import { isResident, usesHostNetwork } from '#protocols/marathon/definition/normalize';

@@ -1,4 +1,6 @@
 // Takes the selected apps and pods out of their groups. A group that is sent with a part of its members removes the others.
+// A member gets the definition that its group would give it, so that a later deployment of the group restarts nothing.
+// It doesn't get the group's `dependencies`, which Marathon would take for a change.
 import { isIdInGroup, rootPath, toAbsoluteId, topLevelOf } from '#protocols/marathon/definition/path-id';
 import type { Definitions } from './definition.ts';
 import type { GroupShape, WorkloadDefinition } from './shape.ts';

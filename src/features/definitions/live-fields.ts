@@ -1,4 +1,8 @@
 // Adds what a build's `live` changes to an app's definition, and takes it out again. Everything in this file is pure.
+// The planner and `prepare` compare definitions without these fields, so starting `--watch` makes no migration due.
+//
+// Live folders are mounts, because a copy into a container is lost when Marathon starts the task again. The price is
+// that the Docker daemon must have the user's files, and that a live version doesn't keep its code.
 import { type LiveVersion, liveLabel, parseLiveLabel } from '#protocols/marathon/live-label';
 import { sameJson } from '#support/values/same-json';
 import { listObjects, type WorkloadDefinition, type WorkloadFields } from './shape.ts';

@@ -1,5 +1,8 @@
 // Applies the `patches` of devcluster.yml, which adapt production definitions to the local cluster without editing
 // them.
+//
+// Patches run before placeholders and validation, so they can repair what Marathon rejects, and a replaced `{{image}}`
+// isn't built. They have their own path syntax, because JSON Patch selects list items only by their position.
 
 import { rootPath, toAbsoluteId } from '#protocols/marathon/definition/path-id';
 import { type PathStep, parseFieldPath } from '#protocols/marathon/field-path';

@@ -1,5 +1,6 @@
 // Warns of orphans: apps, pods and catalog entries that still run, although their project no longer lists them.
 // While nothing has left the project, this sends no request. While its list is the same, it writes no file.
+// An id is stored before it is deployed, since a failed deployment leaves the app behind too.
 
 import { existsSync } from 'node:fs';
 import { basename } from 'node:path';

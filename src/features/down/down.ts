@@ -1,5 +1,9 @@
 // The rule of `down`: it saves a snapshot first. If it can't save everything, it keeps the data and fails. --yes skips
 // the snapshot. The rule is the same in a terminal, in a pipe and in CI.
+//
+// Keeping the data would be simpler, but scripts rely on `down` and `up` giving an empty cluster. Ctrl-C comes from a
+// person who wants the cluster back, so it starts the nodes again. SIGTERM and SIGHUP come from a program that may soon
+// send SIGKILL, so they kill the nodes, and keep the data in place.
 
 import { withOutcome } from '#support/errors';
 import { isTerminated } from '#support/processes/aborting-signal';

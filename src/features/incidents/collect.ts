@@ -1,5 +1,6 @@
 // Collects what went wrong in running apps. The servers record the facts in separate places, and only look for more
 // when they are asked, so a cluster that nobody watches does no work for this.
+// A false alarm is worse than a miss, so an incident needs evidence that the task was at fault.
 
 import { incidentWindowMs } from '#protocols/devcluster/failed-requests';
 import type { MarathonReader } from '#protocols/marathon/reader';

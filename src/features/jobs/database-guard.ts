@@ -1,4 +1,8 @@
 // Keeps a job with an app's variables, such as a migration, away from databases outside this machine.
+//
+// The guard never asks this machine's resolver, whose reply needn't be the job's. It asks the cluster only if
+// `network.allowed` lists addresses. `--yes` doesn't overrule the guard for `prepare`, because it is too common in
+// scripts. An `allow` list belongs to one reviewed command, so `job run --app` doesn't use it.
 import { fallBackTo } from '#support/ignored-errors';
 import { hasPlaceholder, lookUpName } from '../../cluster/dns/look-up.ts';
 import { createTaskNetwork, decideHostAccess, isolationRemedy, type TaskNetwork } from '../../config/host-access.ts';

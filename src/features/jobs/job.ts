@@ -1,5 +1,7 @@
 // Runs a one-off command on the cluster, for `devcluster job` and `cluster.run()`. A job bypasses Marathon: this
 // process registers as a Mesos framework, launches one task, and streams its output.
+// Marathon would restart a finished command. A slow reader can't slow a task down, so a job has a far larger budget for
+// output than an app, and fails if it exceeds that.
 import { randomUUID } from 'node:crypto';
 import { lostOutputPrefix } from '#protocols/mesos/jobs';
 import { scalarOf } from '#protocols/mesos/resources';

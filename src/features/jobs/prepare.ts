@@ -1,5 +1,6 @@
 // Runs the jobs of the setting `prepare`, such as migrations, before their apps are created or changed.
 // internal/prepare-due.ts decides when they are due.
+// Marathon has no hook before a deployment, so the command builds the job's task from the app's definition.
 
 import { toAbsoluteId } from '#protocols/marathon/definition/path-id';
 import { adaptCommands } from '#support/command-lines';

@@ -1,4 +1,5 @@
 // Strict mode turns those warnings into errors whose problem is certain on Marathon 1.11.
+// It can't know production's flags, so it rejects only what fails with any flags, and what the destination will refuse.
 
 import type { PatchedFields } from '#protocols/devcluster/console';
 import { completePartialUpdate } from '#protocols/marathon/definition/partial-update';

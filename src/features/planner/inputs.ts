@@ -1,4 +1,5 @@
 // Identifies what an app is deployed from, whatever runs. Everything in this file is pure.
+// A save compares these inputs, since a comparison with what runs would undo every `scale`, `stop` and `update`.
 
 import { sourceLabels } from '#protocols/marathon/source-labels';
 import { repositoryOf } from '#support/text/image-name';

@@ -1,6 +1,9 @@
 /**
  * Restores a removed app's data from the trash. Marathon creates the app's volumes, and the trash entries move to their
  * nodes. Only then is the app stopped, and the data swapped in, by the same journal as for a snapshot.
+ *
+ * The agent notes each swap in a mark on the entry, so a swap is safe to repeat, and the next restore can go on from
+ * the marks if the journal is gone.
  */
 
 import type { TrashEntry } from '#protocols/devcluster/trash';

@@ -1,5 +1,8 @@
 // Claims keep clusters from choosing the same loopback addresses and ports, even while a cluster is stopped. Each claim
 // is a file in a folder that all users of the machine share.
+//
+// There is no shared lock, since any user could hold it forever. A cluster claims first and checks afterwards, so if
+// two clusters collide, at least one moves.
 import { randomBytes } from 'node:crypto';
 import {
   chmodSync,

@@ -1,6 +1,7 @@
 // Decides how tasks' containers mount their folders in a node's volume. A bind mount names such a folder by its path on the
 // daemon's machine. Under WSL, a proxy before the daemon looks that path up in the distribution instead, so new clusters
 // there mount subpaths of the volume.
+// The choice is made once, as a label of the volume, since data may be behind the earlier mounts.
 import type Docker from 'dockerode';
 import { fallBackTo } from '#support/ignored-errors';
 import { volumeName } from '../../components/docker-names.ts';

@@ -1,6 +1,6 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { describe, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { listPartFolders } from '../../../scripts/parts.mjs';
 
 const page = new URL('../../../docs/development/architecture.md', import.meta.url);
@@ -15,21 +15,10 @@ it.each(readmes)('%s is linked from the map, and names functions that are in the
   expect(listNamedFunctions(new URL(readme, root)).filter(({ file, name }) => !declares(file, name))).toEqual([]);
 });
 
-describe('docs/development/architecture.md', () => {
-  it('names functions that are in the files beside them', () => {
-    const named = listNamedFunctions(page);
-    expect(named.length).toBeGreaterThan(40);
-    expect(named.filter(({ file, name }) => !declares(file, name))).toEqual([]);
-  });
-
-  it('lists all features, in the order that the import rules enforce', () => {
-    const listed = [...text.matchAll(/^\| `([\w-]+)` \| (?:core)? \|/gm)].map(([, name]) => name);
-    const entries = readdirSync(new URL('../../src/features', page), { withFileTypes: true });
-    const folders = entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
-    const rules = readFileSync(new URL('../../.dependency-cruiser.cjs', page), 'utf8');
-    expect([...listed].sort()).toEqual(folders.sort());
-    expect(listed).toEqual(/const features = \[(.*?)\]/s.exec(rules)?.[1]?.match(/[\w-]+/g));
-  });
+it('docs/development/architecture.md names functions that are in the files beside them', () => {
+  const named = listNamedFunctions(page);
+  expect(named.length).toBeGreaterThan(40);
+  expect(named.filter(({ file, name }) => !declares(file, name))).toEqual([]);
 });
 
 /** Lists the names that follow a page's links to source files, as in [up.ts](…) `bringUp`. */

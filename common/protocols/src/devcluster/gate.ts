@@ -1,7 +1,10 @@
 /**
  * The gate gives a node's upstream programs the checks of the embedded servers. NAT rules in the node's own network
  * namespace redirect connections from outside the cluster to the node host, which checks them and passes them on.
- * docs/development/decisions.md has the reasons.
+ *
+ * Binding the programs to loopback would send all of the cluster's own traffic through a proxy, and blocking the nodes'
+ * addresses would break redirects. The rules also cover the ephemeral ports, because an executor accepts a task from
+ * whoever connects first. Tasks listen there too, so at those ports the gate checks the user, but reads no HTTP.
  */
 
 /** The port to which connections are redirected. Like the sidecar's, it is below the ports of tasks. */

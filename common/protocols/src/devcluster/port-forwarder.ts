@@ -4,6 +4,9 @@
  * connection. Messages are lines of JSON over a unix socket, in a volume that no other container has. A response has
  * the `id` of its request. While a node host is connected, its node counts as running, and the ports of the node's
  * services are open. With a tunnel, the forwarder is in the cluster's network instead, and the tunnel checks the users.
+ *
+ * If Docker published the ports, each would need a proxy process, and would admit every user. Firewall rules would
+ * outlive their program, and need `route_localnet`, which exposes loopback services to neighbours.
  */
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';

@@ -3,6 +3,9 @@
  * below `/devcluster` that an embedded agent serves itself: those of volumes.ts, trash.ts and graceful-stops.ts.
  *
  * Commands reach its unix socket through Docker's `exec`, so only those who control the engine can read the data.
+ *
+ * The sidecar isn't a component, which would add a setting, a port and a row of `status`. It can't keep a task from
+ * starting, so apps are scaled to 0 first, and a volume is only free if no task and no running container uses it.
  */
 import type { OwnVolumeSettings } from '../docker/own-volume-settings.ts';
 

@@ -7,6 +7,9 @@
  *   CONNECT ADDRESS:PORT   carries one TCP connection to a port of that list
  *   DELETE /streams/ID     resets the connection of that stream. A client that sent RST_STREAM instead would lose its
  *                          session after a thousand resets, by nghttp2's protection against "rapid reset".
+ *
+ * One exec carries all connections, since each exec starts Node.js. Publishing the ports instead would give a CI job's
+ * neighbours root, and a CI job can't join the network of a remote daemon.
  */
 import type { Http2Session, Http2Stream } from 'node:http2';
 import type { Socket } from 'node:net';

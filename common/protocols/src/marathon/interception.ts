@@ -4,6 +4,8 @@
  * connect to the leader, which joins their connections, so the host machine needs no port that the cluster can reach.
  *
  * Each connection begins with an HTTP CONNECT request, which web pages can't send.
+ *
+ * After `kill -9`, the closed socket restores the app. A stored interception would need a timeout instead.
  */
 import { request } from 'node:http';
 import type { Socket } from 'node:net';

@@ -1,6 +1,9 @@
 /**
  * DC/OS' virtual IPs (VIPs): what the labels of ports declare, and how a cluster serves each of them. Source:
  * dcos_l4lb_mesos_poller.erl of dcos-net, and `domain_frag` of mesos_state.
+ *
+ * A VIP is a DNS record, and so moves with its tasks. An address of its own would need root for local processes,
+ * NET_ADMIN for a node's container, or else a container for each VIP, with a controller that survives a node.
  */
 import { groupBy } from '#support/values/group-by';
 import { mangleDomain, mangleRfc1123 } from '../dns/labels.ts';

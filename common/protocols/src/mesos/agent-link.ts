@@ -6,6 +6,8 @@
  * The agent sends every other `AgentMessage` in a POST of its own, with the `agentStreamHeader` from the SUBSCRIBE's
  * response, and gets a 202. A master that doesn't know the stream responds with 403, and the agent subscribes again. A
  * master that isn't leading responds with 307, as on all its routes.
+ *
+ * Masters and agents always have the same engine, so this protocol needn't be libprocess.
  */
 import type {
   AgentInfo,

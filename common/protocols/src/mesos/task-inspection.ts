@@ -1,4 +1,8 @@
-/** What an embedded agent can see of one of its tasks. It only looks when it is asked, and upstream agents have no such routes. */
+// What an embedded agent can see of one of its tasks. It only looks when it is asked, and upstream agents have no such routes.
+//
+// Whoever can deploy can call these routes. So the agent removes stored secrets and escape sequences from what it
+// returns. A probe goes only to the task's own address and ports, follows no redirect, and returns no body. The helper
+// container that reads a task's sockets is read-only, and has neither mounts nor added privileges.
 
 /**
  * `GET ?task=ID` responds with a {@link TaskInspection}. With `&only=sockets`, it lacks `output`, `program` and

@@ -4,6 +4,7 @@
 // The failed version's tasks are wiped while its deployment still holds the lock. Marathon forgets them at once, and
 // launches no others until an old task ends. If the change never follows, the old tasks keep running. Neither a plain kill
 // nor a forced cancellation will do, since both start Marathon's scale check, which stops running tasks first.
+// `instances` is never raised to cover the surplus, since a command that dies would leave the app too large.
 
 import { sleep } from '#support/async/retry';
 import { DevclusterError, messageOf } from '#support/errors';

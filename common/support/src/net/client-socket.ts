@@ -1,4 +1,5 @@
 // Decides whose connection a listener has accepted. Every listener that checks its clients' users decides by this.
+// It takes the socket with both ends of the connection, since Linux gives one source port to several destinations.
 import type { SocketOwner } from './socket-table.ts';
 
 /**

@@ -2,6 +2,7 @@
  * Ends connections to hosts that have left the network. A killed or disconnected container sends no reset, so the
  * system would retry for minutes, and an idle connection would wait forever. A probe is a TCP handshake, to which the
  * host's kernel responds however slow its programs are, so a long poll or a breakpoint is never taken for a loss.
+ * TCP's keep-alive wouldn't do, because it applies neither while connecting nor while data is unacknowledged.
  */
 import type { Socket } from 'node:net';
 import { systemCode } from '../errors.ts';

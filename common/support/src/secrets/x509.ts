@@ -1,5 +1,9 @@
 // Creates X.509 certificates for TLS servers. Sources: RFC 5280, and ITU-T X.690 for the DER encoding.
 // `@peculiar/x509` needs a newer Node.js, and has no name constraints. This code only writes, and Node.js parses each result.
+//
+// A cluster's authority is name-constrained. Java checks only an intermediate's constraints, but adding one would
+// replace the `ca.pem` that users have imported. Keys are RSA and validity comes in fixed periods, so every node issues
+// the same bytes, and a browser's exception survives a failover.
 import {
   createHash,
   createPrivateKey,

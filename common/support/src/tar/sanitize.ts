@@ -1,6 +1,7 @@
 // Rewrites an untrusted tar archive, so that unpacking it only creates ordinary files within one folder. Every header is
 // written anew, so that tar can't read anything in it that wasn't checked here.
 // `tar-stream` can't do this, since it decodes names as UTF-8 and doesn't check the maps of sparse files.
+// Nor can tar's own guards, which differ between GNU tar, bsdtar and BusyBox.
 import { posix } from 'node:path';
 import { type ByteReader, createByteReader, readTarEntry, type TarEntry } from './entries.ts';
 import { ArchiveError, encodeExtendedHeader, encodeHeader, endOfArchive, entryTypes, paddingOf } from './header.ts';

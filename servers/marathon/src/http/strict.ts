@@ -1,4 +1,6 @@
 // Makes the Marathon of a strict cluster refuse what Marathon 1.11 refuses, by the same table as the warnings of `deploy`.
+// It drops no fields, which would lose data without failing a test. Stored definitions may be older than the setting,
+// so it accepts a fault that the app already has, and the requests that devcluster marks as a rollback or a restore.
 
 import { serializeApp } from '#protocols/marathon/definition/normalize';
 import { serializePod } from '#protocols/marathon/definition/normalize-pod';

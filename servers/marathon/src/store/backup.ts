@@ -51,7 +51,7 @@ async function writeBackup(reader: StateReader, uri: string): Promise<number> {
     if (!data || data.length === 0) continue;
     // These two bytes mark a gzipped document.
     const text = data[0] === 0x1f && data[1] === 0x8b ? await promisify(gunzip)(data) : data;
-    // The build is added to the first document, because the first releases would reject a line of its own.
+    // The build is added to the first document, because releases without a stamp would reject a line of its own.
     const stamp = lines.length === 0 ? { writtenBy: thisBuild() } : {};
     lines.push(
       JSON.stringify({ ...stamp, path, document: JSON.parse(text.toString('utf8')) } satisfies StoredDocument),

@@ -1,3 +1,6 @@
+// Docker's MASQUERADE rules let any user's connection arrive from the cluster's gateway, with ends that a live socket
+// of the owner may have too. So the forwarder judges the original ends from the kernel's connection tracking. That is
+// sound because the kernel delivers the replies by the same entry: the socket that is judged gets the response.
 import { netlinkSubroutines } from '#support/net/netlink-subroutines';
 
 /**

@@ -1,3 +1,5 @@
+// The balancer is a service of each node. As a Marathon app, it would need an image and an offered port for every
+// service port, compete with apps for port 80, appear among the user's apps, and not check which user connects.
 import type { StartService } from '#protocols/devcluster/service';
 import type { RouteTable } from '#protocols/marathon-lb/route-table';
 import { type BalancerHealth, type BalancerSettings, balancerVariable } from '#protocols/marathon-lb/settings';

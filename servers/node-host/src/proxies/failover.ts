@@ -1,4 +1,5 @@
-/** Opens a service's ports for names below `.localhost`: the node's own, and the first node's while that node is lost. */
+// Opens a service's ports for names below `.localhost`: the node's own, and the first node's while that node is lost.
+// Only one process can bind a port, so the nodes need no other lock. SO_REUSEPORT would also feed paused nodes.
 import type { Server, Socket } from 'node:net';
 import { finished } from 'node:stream/promises';
 import type { FailoverSettings } from '#protocols/devcluster/failover';

@@ -1,4 +1,6 @@
 // Stands in for the nameservers to which Mesos-DNS forwards, so that the router sees each outside name before a task does.
+// The proxies are at the router's own address, since a NAT rule of Docker's machine could take a query to the
+// nameserver's.
 import { listenForDns } from '#mesos-dns/dns-listener';
 import { createDnsForwarder, type DnsTransport } from '#mesos-dns/forward';
 import { readQuery } from '#mesos-dns/packet';

@@ -1,4 +1,5 @@
 // Decides for how long the router remembers the addresses that tasks have got. Everything in this file is pure.
+// Some programs never look a name up again, so an address stays open long after its name has got others.
 import { isPlaceholder } from './policy.ts';
 
 /** A name, and an address that a task has got for it. */

@@ -1,4 +1,7 @@
 // Starts the router: it installs its rules, and only then becomes the gateway of the cluster's network.
+//
+// Docker makes the auxiliary address `DefaultGatewayIPv4` every container's default route, but doesn't document that,
+// and Podman ignores it. So the router first checks its own default route, and nodes only start after its report.
 import { readFileSync } from 'node:fs';
 import { hostGatewayName, type RouterSettings, type RouterSpec } from '#protocols/devcluster/router';
 import type { Scope } from '#support/async/scope';

@@ -1,4 +1,6 @@
 // An embedded agent has its own trash, and a journal that names its tasks even while the agent is down.
+// The command ends a node's tasks itself, so that no limit of Docker or of the node host cuts their time short. That
+// also works if the agent is cut off, or is of the release that `up` is replacing.
 
 import { parseJournal } from '#protocols/mesos/agent-records';
 import { settlesWithin } from '#support/async/deadline';

@@ -1,5 +1,6 @@
 // Hands `args`, `secrets` and `ssh` to Docker. A value from the shell travels in a variable, since every user of the
 // machine can read a command line.
+// A build's `secrets` are defined in its own item, because the top-level `secrets` are copied into the cluster.
 import { existsSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { DevclusterError } from '#support/errors';

@@ -1,4 +1,5 @@
 // Decides whether an image has to be built. It changes nothing, so `diff` shares it with `deploy`.
+// An image that the user has loaded or pulled is used as it is, and one of unknown origin is built again.
 import type { Variables } from '#support/processes/variables';
 import { shortCommit, splitGitVersion, type TargetUse } from '../code-version.ts';
 import { findCommitOfIgnoredInputs, type IgnoredInputs, readIgnoredInputs } from '../ignored-inputs.ts';

@@ -1,5 +1,8 @@
 // A build's stamp is a hash of the image's id and of everything that Docker read for it. While the stamp matches, the
 // image needn't be built again.
+//
+// An existing tag proves nothing, since git doesn't see modes, line endings or base images. The stamp covers the files'
+// change times: hashing their contents would read the whole context, and miss an edit that was undone during the build.
 import type { Variables } from '#support/processes/variables';
 import { repositoryOf } from '#support/text/image-name';
 import { hashContext, readText } from '../build-inputs.ts';

@@ -1,4 +1,5 @@
 // Weighs the evidence that a tag was pushed. The registry itself isn't asked, since it can't tell an image's content hash.
+// In doubt, a tag counts as pushed: an unneeded tag costs little, and an overwritten one breaks a rollback.
 
 import { localImagePrefix } from '#protocols/devcluster/docker-labels';
 import { repositoryOf } from '#support/text/image-name';

@@ -1,4 +1,8 @@
 // Proposes `before` for images that copy what a compiler has to create first. It runs nothing from the repository.
+//
+// `before` runs with the user's credentials, and a CI file's line may also push or deploy, so commands are composed
+// from a fixed list. A step gets `inputs` only if all that it reads can be listed, since an incomplete list would skip
+// a needed build. A step never cleans a folder that has files which it won't write again.
 import { basename, dirname, join, relative } from 'node:path';
 import { groupBy } from '#support/values/group-by';
 import { listSources } from '../../builds/dockerfile-syntax.ts';

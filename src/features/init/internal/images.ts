@@ -1,4 +1,6 @@
 // Matches the images of apps to the Dockerfiles from which the repository builds them.
+// An app that runs another service's code is harder to notice than one whose image is pulled, so weak evidence for two
+// matches builds nothing. No pattern is written into `build`, since `*` would also replace the images of later apps.
 import { basename, dirname } from 'node:path';
 import { splitWords } from '#support/text/split-words';
 import { groupBy, groupByEach } from '#support/values/group-by';

@@ -1,4 +1,5 @@
 // Finds the servers that an app expects, by its variables, its command and its service in a Compose file.
+// A proposed server comes with a patch rather than an alias, since the app needs other credentials anyway.
 
 import { findKindByName, findKindByPort, type ServiceKind } from '../../diagnosis/service-kinds.ts';
 import { type Address, findAddresses, findAddressesInVariable } from '../../preflight/find-addresses.ts';

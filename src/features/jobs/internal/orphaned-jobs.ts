@@ -1,4 +1,6 @@
 // Keeps a job of `prepare` from starting beside one whose command was killed.
+// That job goes on, since a half-finished migration is worse than a late one. The agents are queried too, because the
+// master forgets a task at its framework's teardown, while the process may still be stopping.
 
 import { poll } from '#support/async/poll';
 import { DevclusterError } from '#support/errors';

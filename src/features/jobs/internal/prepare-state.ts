@@ -1,4 +1,6 @@
 // Describes what the jobs of `prepare` depend on, and compares that state with the one before their last success.
+// No other command thus has to remember that it makes a migration due. Data that is gone doesn't count as a change, so
+// a stopped or removed dependency doesn't fail a deployment that has nothing to migrate.
 
 import type { ListedVolume } from '#protocols/devcluster/volumes';
 import { parseVolume } from '#protocols/marathon/persistence-id';

@@ -1,5 +1,7 @@
 // Stores what an app's tasks have started from, in the cluster's folder. The lists of files are long, so tasks share them,
 // and they are read on demand.
+// Labels can't say this, since Marathon relaunches tasks under the same labels. A file that was written before its
+// baseline was recorded counts as changed, since a needless restart is better than old code.
 import { mkdir, readFile, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { systemCode } from '#support/errors';

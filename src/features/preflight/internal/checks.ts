@@ -1,5 +1,6 @@
 // The preflight check finds what keeps production definitions from working on the local cluster, before they are
 // deployed. Each check is a pure function whose findings become warnings. To add one, list it in `runPreflight`.
+// The checks reject nothing, since an agent may join later, and an outside address may be intended.
 
 import { createTaskNetwork } from '../../../config/host-access.ts';
 import { checkAddresses } from '../addresses.ts';

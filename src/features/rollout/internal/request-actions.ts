@@ -1,4 +1,5 @@
 // Gives every request its actions, whether it comes from files, an edit or a rollback. Pulls and the time to stop filter them.
+// Each of those reads Marathon again, because a question, a job or a pull may take minutes.
 
 import { parentOf, toAbsoluteId } from '#protocols/marathon/definition/path-id';
 import type { MarathonClient } from '../../../clients/marathon.ts';

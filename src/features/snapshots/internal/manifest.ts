@@ -1,4 +1,7 @@
 // The manifest of a snapshot, which says whose data each archive is. Later versions must read every released format.
+//
+// A snapshot is an uncompressed tar file with `volume-N.tar` for each volume, and then `manifest.json`. So one rename
+// publishes it, a truncated file has no manifest, and `tar` can extract the data without devcluster.
 import { randomUUID } from 'node:crypto';
 import * as z from 'zod/mini';
 import { entryDataInfoSchema } from '../../catalog/data-info.ts';

@@ -1,4 +1,5 @@
 // Divides a plan into its apps and groups, which can fail on their own. Everything in this file is pure.
+// While a part of the project can't be planned, no group loses an app, since that part may be the app under a new name.
 
 import { isIdInGroup, parentOf, toAbsoluteId } from '#protocols/marathon/definition/path-id';
 import type { Preparation } from '../../../config/types.ts';

@@ -1,6 +1,9 @@
 /**
  * Decides when the attempts of a schedule start, and which of them share a deployment. While nothing is known to be broken,
  * a save is deployed like a plain `deploy`: batch after batch, each as one deployment.
+ *
+ * An app that is only slow isn't broken, because a timer can't tell it from one that hangs. After a deployment has
+ * failed, its apps are followed one by one, since the next change of one app would cancel a shared deployment for all.
  */
 
 import { isIdInGroup } from '#protocols/marathon/definition/path-id';

@@ -1,4 +1,6 @@
 // Keeps the jobs that share an engine from taking each other's clusters.
+// `up` and `down` do take a running cluster without a tunnel, since every cancelled job leaves one, which would
+// otherwise block the name forever. `prune` skips it unless the forwarder has stopped it.
 import type Docker from 'dockerode';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';

@@ -1,5 +1,6 @@
 // The one description of this machine and its engine, from which route.ts decides how a cluster is reached. It rests on
 // what the engine reports and on a probe, never on a product's name.
+// A timeout never chooses a route, since a busy machine would then get a slower one for good.
 import { realpathSync } from 'node:fs';
 import { valueOr } from '#support/errors';
 import { engineSocket } from '../../../components/docker-names.ts';

@@ -1,5 +1,7 @@
 // Finds the engine's nameservers, and those that know `host.docker.internal`. Docker Desktop serves that name from the nameserver of
 // its virtual machine. The `Dns` option of nodes and tasks replaces that nameserver, so Mesos-DNS has to forward to it.
+// An entry in /etc/hosts would override aliases and blocked names, and wouldn't reach the containers of upstream
+// agents.
 
 import type Docker from 'dockerode';
 import { dockerHostName, networkName } from '../../../components/docker-names.ts';

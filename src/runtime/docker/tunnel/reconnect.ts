@@ -1,4 +1,6 @@
 // Decides when a tunnel's process connects again, and when it ends.
+// It reconnects by itself, since a test may block its runner for longer than a temporary cluster lasts without a
+// tunnel.
 import { messageOf } from '#support/errors';
 import type { TunnelState } from './state.ts';
 

@@ -270,6 +270,6 @@ export const events: Area = {
         });
       },
     },
-    { fact: '`subscribe_event`, `unsubscribe_event`', missing: 'callbacks are gone in 1.11' },
+    { fact: '`subscribe_event`, `unsubscribe_event`', missing: 'There is no `subscribe_event` or `unsubscribe_event`, since Marathon 1.11 has no callbacks.' },
   ],
 };

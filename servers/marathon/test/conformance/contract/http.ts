@@ -159,7 +159,7 @@ export const http: Area = {
       status: 302,
       check: ({ headers }) => expect(headers.location).toBe('/ui/'),
     },
-    { fact: '`/ui/` itself', missing: 'browsers are led to devcluster’s console' },
+    { fact: '`/ui/` itself', missing: '`/ui/` leads browsers to devcluster’s console.' },
     {
       fact: 'an instance that does not lead answers with the leader’s status and headers, and `X-Marathon-Via`',
       file: failover,
@@ -199,7 +199,7 @@ export const http: Area = {
       fact: 'a leader that does not answer within `--leader_proxy_read_timeout`',
       file: proxy,
       title: 'responds with 502 when the leader times out',
-      partly: 'there is no limit of its own for connecting, nor of the number of connections',
+      partly: 'The proxy to the leader limits neither the time to connect nor the number of connections.',
     },
     {
       fact: 'foreign hosts are refused (ours alone: web pages must not reach the cluster)',
@@ -413,7 +413,7 @@ export const errors: Area = {
       path: '/v2/nothing',
       status: 404,
       answer: { message: 'URI not found' },
-      partly: '404 as clients expect, not the 500 of the original since 2018',
+      partly: 'An unknown route gets the 404 that clients expect, where upstream responds with 500.',
     },
     {
       fact: 'wrong method: 405',
@@ -442,7 +442,7 @@ export const errors: Area = {
       fact: 'not authenticated: 401',
       file: server,
       title: '--http_credentials: every request needs them',
-      partly: 'by `--http_credentials` only; there are no plugins',
+      partly: 'Only `--http_credentials` authenticates clients, since there are no plugins.',
     },
     {
       fact: 'times are ISO 8601 in UTC with milliseconds',
@@ -587,7 +587,7 @@ export const system: Area = {
       fact: '`DELETE /v2/leader?backup=` and `restore=`: the state as a file',
       file: systemTest,
       title: 'are written and read by the next leader',
-      partly: '`file:` only, no S3',
+      partly: '`DELETE /v2/leader?backup=` and `restore=` take only `file:` URLs, and no S3.',
     },
     {
       fact: '`/metrics`: version, counters, gauges, histograms, meters, timers',

@@ -457,7 +457,7 @@ export const instances: Area = {
       fact: 'health: Mesos checks with 0 failures end at once',
       file: 'servers/marathon/test/unit/model/task-builder.test.ts',
       title: 'is probed in its container',
-      partly: 'that is the agent’s business',
+      partly: 'The agent, not Marathon, decides when a Mesos health check that allows 0 failures ends its task.',
     },
     {
       fact: 'a task is told with the ports it has and the ids of its agent',

@@ -63,7 +63,7 @@ export const leadership: Area = {
       fact: 'a disconnected master',
       file: failover,
       title: 'a master that breaks off is subscribed again, with the same framework id',
-      partly: 'it is subscribed again; the original ends itself',
+      partly: 'Marathon subscribes again when the master disconnects, where upstream exits.',
     },
     {
       fact: '`Framework has been removed`: exit 110',
@@ -138,7 +138,7 @@ export const leadership: Area = {
     },
     {
       fact: 'state in the original’s layout',
-      missing: 'a layout of its own; a real Marathon’s state is not taken over',
+      missing: 'The state in ZooKeeper has its own layout, so an upstream Marathon’s state isn’t taken over.',
     },
     {
       fact: '`--disable_ha`: leads without an election',

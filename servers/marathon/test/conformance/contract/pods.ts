@@ -29,7 +29,7 @@ export const podsAndData: Area = {
       pods,
       'put again unchanged is restarted, for pods have no other way to be',
       'a pod that is put again without an upgrade or a scaling keeps its instances',
-    ).map((fact) => ({ ...fact, partly: 'only in a group; a `PUT` of the pod itself restarts it' })),
+    ).map((fact) => ({ ...fact, partly: 'A `PUT` of an unchanged pod restarts it, but one of its group doesn’t.' })),
     ...there(
       pods,
       'is one of its group, and of deployments under the names that pods have there',
@@ -135,7 +135,7 @@ export const podsAndData: Area = {
     },
     {
       fact: 'external volumes are mounted',
-      missing: 'they are checked and handed to Mesos; the agents have no drivers',
+      missing: 'External volumes are validated and passed to Mesos, but the agents have no drivers for them.',
     },
     ...there(
       secrets,

@@ -1,3 +1,5 @@
+// Upstream masters have their own replicated log, but these need ZooKeeper for elections anyway. They tell frameworks
+// of an agent's loss before storing it, so they declare no agent lost while ZooKeeper is unreachable.
 import { childPath } from '#protocols/zookeeper/children';
 import type { ZooKeeperClient } from '#protocols/zookeeper/client';
 import type { Acl } from '#protocols/zookeeper/records';

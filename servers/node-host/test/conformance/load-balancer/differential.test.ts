@@ -11,7 +11,7 @@ import { appWith, serve, startBalancer, taskAt } from './harness.ts';
 import { createScriptedApp, type Message, playScripts, type Split, type Stage } from './wire.ts';
 
 const lacksHaproxy = skippedWithout('haproxy', 'the comparison with HAProxy');
-const manual = ['apps/networking.md', 'development/decisions.md']
+const manual = ['apps/load-balancer.md', '../servers/node-host/README.md']
   .map((page) => readFileSync(new URL(`../../../../../docs/${page}`, import.meta.url), 'utf8'))
   .join(' ')
   .replace(/\s+/g, ' ');

@@ -1,5 +1,8 @@
 // Saves a cluster for `down`, in whatever state it is: the nodes that still run stop, and then all disks are copied.
 // The volumes go into one snapshot, and each removal in the trash into another.
+//
+// Stopping nodes instead of scaling apps needs no Marathon, which may have no quorum, and keeps the instance counts.
+// The save has no limit on its time or size, since exceeding one could only end in lost data.
 
 import { randomUUID } from 'node:crypto';
 import { settleAll } from '#support/async/promises';
