@@ -424,7 +424,9 @@ describe.skipIf(lacksExample)(`${recipes} on examples/stack`, () => {
   it("pass as the page's opening shows them", { tags: ['release'] }, async () => {
     const runner = await createRecipeRunner({});
     for (const { command, shown } of parseTranscript(block('testCommands')))
-      expect((await runner.runScript([command])).replace(/ +/g, ' ')).toContain(shown.replace(/…/, '').replace(/ +/g, ' '));
+      expect((await runner.runScript([command])).replace(/ +/g, ' ')).toContain(
+        shown.replace(/…/, '').replace(/ +/g, ' '),
+      );
   });
 
   it("pass on GitHub's runner, with the manual's mock", { tags: ['release'] }, async () => {
