@@ -270,6 +270,9 @@ export const events: Area = {
         });
       },
     },
-    { fact: '`subscribe_event`, `unsubscribe_event`', missing: 'There is no `subscribe_event` or `unsubscribe_event`, since Marathon 1.11 has no callbacks.' },
+    {
+      fact: '`subscribe_event`, `unsubscribe_event`',
+      missing: 'There is no `subscribe_event` or `unsubscribe_event`, since Marathon 1.11 has no callbacks.',
+    },
   ],
 };
