@@ -1,7 +1,7 @@
-// Starts the router: it installs its rules, and only then becomes the gateway of the cluster's network.
+// Starts the router: it installs its rules, only then becomes the gateway of the cluster's network, and opens its port last.
 //
 // Docker makes the auxiliary address `DefaultGatewayIPv4` every container's default route, but doesn't document that,
-// and Podman ignores it. So the router first checks its own default route, and nodes only start after its report.
+// and Podman ignores it. So the router first checks its own default route, and tasks only start once its port is open.
 import { readFileSync } from 'node:fs';
 import { hostGatewayName, type RouterSettings, type RouterSpec } from '#protocols/devcluster/router';
 import type { Scope } from '#support/async/scope';
@@ -58,6 +58,7 @@ export async function startRouter(spec: RouterSpec, dependencies: RouterDependen
   const deviceIndex = Number(readFile(`/sys/class/net/${route.device}/ifindex`));
   for (const message of encodeTakeover(spec, deviceIndex))
     await kernel.send('route', message).catch(explainFailure("the router's address"));
+  await refusals.listen();
   scheduleMaintenance(firewall, dependencies);
   return { applySettings };
 }

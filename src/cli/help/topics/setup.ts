@@ -75,7 +75,7 @@ export const setupTopics = {
         description: 'Writes a Compose file that runs the cluster without devcluster.',
         examples: { 'Write a Compose file': 'devcluster generate compose -o compose.yml' },
         options: ['--output'],
-        page: 'cluster/docker.md',
+        page: 'production/generate.md',
       },
       kubernetes: {
         summary: 'convert apps to Kubernetes manifests',
