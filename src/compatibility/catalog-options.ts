@@ -1,7 +1,7 @@
 import type { AppInfo } from '#protocols/marathon/types';
 
 /**
- * Returns the earlier defaults that an installed catalog entry keeps. Up to release 0.1.0, `minio` used MinIO's own
+ * Returns the earlier defaults that an installed catalog entry keeps. Before release 0.2.0, `minio` used MinIO's own
  * image; now it uses a fork. The fork lacks the old tags, and only the user can decide to let another program open the
  * data.
  * @param userOptions the options that the user has set, now or earlier

@@ -61,7 +61,7 @@ function addSettings<R extends StoredRecord>(record: R): R {
   return { ...record, config: { catalog: [], ...record.config, network } };
 }
 
-/** Releases up to 0.1.0 had no budgets. */
+/** Releases before 0.2.0 had no budgets. */
 function addBudgets<R extends StoredRecord>(record: R): R {
   return { ...record, config: { ...record.config, budgets: { ...defaultBudgets, ...record.config.budgets } } };
 }

@@ -6,7 +6,7 @@ APP = os.environ["MARATHON_URL"] + "/v2/apps//web"
 
 def test_the_app_answers():
     server = "exec python3 -m http.server $PORT0 --bind $HOST"
-    check = {"protocol": "HTTP", "path": "/", "intervalSeconds": 1}
+    check = {"protocol": "MESOS_HTTP", "path": "/", "intervalSeconds": 1, "delaySeconds": 0}
     app = {"id": "/web", "cmd": server, "cpus": 0.1, "mem": 64, "healthChecks": [check]}
     urlopen(Request(APP, json.dumps(app).encode(), {"Content-Type": "application/json"}, method="PUT"))
     ends = time.monotonic() + 60
