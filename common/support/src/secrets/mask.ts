@@ -92,7 +92,7 @@ export function listValuesIn(texts: readonly string[], values: readonly string[]
 }
 
 /** Whether a secret can be removed wherever it appears. Plain words and numbers may be parts of something harmless. */
-export function isDistinctive(value: string): boolean {
+function isDistinctive(value: string): boolean {
   return value.length >= minDistinctLength && !/^(?:[a-z]+|[A-Z]+|[\d.:]+)$/.test(value);
 }
 
