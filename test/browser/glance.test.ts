@@ -76,7 +76,7 @@ describe.skipIf(noBrowser)('the console at a glance', () => {
     await request('cart', '/fail/S3cretValue98xyz');
     const page = await visit('#/apps');
     await page
-      .getByRole('row', { name: /cart 1 incident .* running .* GET \/fail\/\(secret\) returned 500/ })
+      .getByRole('row', { name: /cart 1 incident .* degraded .* GET \/fail\/\(secret\) returned 500/ })
       .waitFor();
     const item = page.getByRole('listitem').filter({ hasText: '/cart' });
     await item.getByText('GET /fail/(secret) returned 500').waitFor();

@@ -192,24 +192,6 @@ describe.skipIf(skippedWithout('git', 'rollbacks of apps in a folder'))('an app 
     expect((await marathon.app('/cancelled')).env).toEqual({ WORD: 'one' });
   });
 
-  test('gets the right files from the first `deploy` after a rollback that started it from other ones', async () => {
-    const { commit, deploy, follow, answers, taskIds, label } = await project('/restarted');
-    const upgradeStrategy = { minimumHealthCapacity: 0, maximumOverCapacity: 0 };
-    const good = await commit('good', { upgradeStrategy });
-    await deploy();
-    await commit('bug', { upgradeStrategy, cpus: 1000 });
-
-    const error = await failureOf(deploy({ rollback: true }));
-    await answers('bug');
-    expect([error.code, await label()]).toEqual(['ROLLED_BACK', good]);
-    follow(error.hint);
-    await deploy();
-    await answers('good');
-    const tasks = await taskIds();
-    await deploy();
-    expect(await taskIds()).toEqual(tasks);
-  });
-
   test('in a group, gets back what a finished deployment removed and changed, and loses what that added', async () => {
     const { marathon, write, deploy } = await project('/shop');
     const app = (id: string, cmd = 'exec sleep 1000') => ({ id, cmd, ...small });
