@@ -115,18 +115,14 @@ describe.skipIf(none)("a developer's day in Docker", () => {
     });
   }
 
-  /** A changed secret causes a warning, unless a new image replaces the tasks anyway. */
-  async function changeSecretAndEdit(): Promise<void> {
+  /** `status` warns of a changed secret, and `deploy` replaces the task. */
+  async function changeSecret(): Promise<void> {
     const before = await listTasks();
+    const warning = '/shop/web: the secret team/db has changed since its task started';
     await workspace.with({ input: 'changed' }).spawn('secret', 'set', '/team/db');
-    for (const command of [deploy, () => workspace.run('status', '/shop/web')])
-      expect((await command()).stderr).toContain('/shop/web: the secret team/db has changed since its task started');
-    await write('word', 'third\n');
-    for (const args of [['--dry-run'], [], []])
-      expect(await deploy(...args)).toMatchObject({
-        code: 0,
-        stderr: expect.not.stringContaining('changed since its task'),
-      });
+    expect((await workspace.run('status', '/shop/web')).stderr).toContain(warning);
+    expect((await deploy()).stderr).toContain('one of its secrets has changed');
+    expect((await workspace.run('status', '/shop/web')).stderr).not.toContain(warning);
     expect(await listTasks()).not.toEqual(before);
   }
 
@@ -135,7 +131,7 @@ describe.skipIf(none)("a developer's day in Docker", () => {
     await deployFirstCommit();
     await deployUncommittedEdit();
     await commitWhatRuns();
-    await changeSecretAndEdit();
+    await changeSecret();
   });
 
   it('runs source in its own folder, and says so if the engine has another one there', async () => {

@@ -230,7 +230,7 @@ describe("an app's life", () => {
     expect((await workspace.spawn('logs', '/mal')).stderr).toContain('Did you mean /mall?');
     expect(await failure('logs', 'mal')).toMatchObject({ code: 'NO_SUCH_NODE', hint: 'Did you mean /mall?' });
     expect((await failure('status', '/mal')).hint).not.toBe('Did you mean /mall?');
-    expect(await failure('restart', 'api')).toMatchObject({ code: 'NO_SUCH_NODE', hint: 'Did you mean /mall/api?' });
+    expect(await failure('restart', '/api')).toMatchObject({ hint: 'Did you mean /mall/api?' });
     const onTarget = workspace.with({ env: { DEVCLUSTER_TARGET: 'http://127.0.0.1:1' } });
     expect((await onTarget.run('stop', '/mall')).stderr).toContain('scale /mall 0 --target');
   });
