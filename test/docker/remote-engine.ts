@@ -36,6 +36,12 @@ const withOwnRunFolder = ['unshare', '--mount', 'sh', '-c', 'mount -t tmpfs tmpf
 const machineMounts = `umount /etc/hostname 2>/dev/null
   mount --bind "$1" /etc/hosts && mount --bind "$2" "$3" && shift 3 && exec "$@"`;
 
+/**
+ * A bridge without a MAC address of its own takes the lowest one of its ports. A new machine could then change it, and
+ * cut off the others until their ARP caches expire.
+ */
+const bridgeMacAddress = '02:00:00:00:00:01';
+
 export async function startRemoteEngine(): Promise<RemoteEngine> {
   const folder = await mkdtemp(join(tmpdir(), 'devcluster-remote-'));
   const [hostsFile, stateHome] = [join(folder, 'hosts'), join(folder, 'state')];
@@ -56,7 +62,11 @@ export async function startRemoteEngine(): Promise<RemoteEngine> {
     await rm(folder, { recursive: true, force: true });
   };
   try {
-    configureNetwork(engine.prefix, 'link add lan up type bridge', `address add ${engineHost.address}/24 dev lan`);
+    configureNetwork(
+      engine.prefix,
+      `link add lan address ${bridgeMacAddress} up type bridge`,
+      `address add ${engineHost.address}/24 dev lan`,
+    );
     enableForwarding(engine.prefix);
     await engine.start();
   } catch (error) {
