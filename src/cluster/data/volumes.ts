@@ -1,8 +1,7 @@
 // The client for the agents' routes that copy persistent volumes.
-import { Readable } from 'node:stream';
+import { PassThrough, pipeline, Readable } from 'node:stream';
 import type { SwapRequest } from '#protocols/devcluster/trash';
 import { resultTrailer, type VolumeList, volumesPath } from '#protocols/devcluster/volumes';
-import { joinChunks } from '#support/async/join-chunks';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError, messageOf } from '#support/errors';
 import { type HttpCall, httpCall, httpStream } from '#support/http/client';
@@ -48,7 +47,8 @@ export async function* downloadVolume(node: AgentRoute, id: string, signal: Abor
     });
     failOnStall(body);
     if (body.statusCode !== 200) throw new AgentError(Buffer.concat(await body.toArray()).toString('utf8'));
-    yield* joinChunks(body);
+    // Reading the body itself would copy its buffered chunks into one, which a stream of objects doesn't do.
+    yield* pipeline(body, new PassThrough({ objectMode: true }), () => {});
     const result = body.trailers[resultTrailer] ?? 'the response is incomplete';
     if (result !== 'ok') throw new AgentError(decodeURIComponent(result));
   } catch (error) {

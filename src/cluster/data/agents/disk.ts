@@ -2,7 +2,6 @@
 
 import type { TrashEntry } from '#protocols/devcluster/trash';
 import { parseJournal } from '#protocols/mesos/agent-records';
-import { joinChunks } from '#support/async/join-chunks';
 import { messageOf, valueOr } from '#support/errors';
 import { fallBackTo, publishIgnoredError } from '#support/ignored-errors';
 import { endOfArchive } from '#support/tar/header';
@@ -28,7 +27,7 @@ export function openAgentDisk(
   const open = () => (opening ??= runtime.openAgentFolder(plan, node, signal));
   /** The folder of a volume without files may not exist. */
   async function* pack(path: string, isEmpty: boolean | undefined): AsyncGenerator<Buffer> {
-    yield* isEmpty ? [endOfArchive] : joinChunks((await open()).packFolder(path));
+    yield* isEmpty ? [endOfArchive] : (await open()).packFolder(path);
   }
   return {
     node,

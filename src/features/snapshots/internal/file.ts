@@ -2,7 +2,7 @@
  * Reads and writes a snapshot's file. It is a plain tar archive whose members are the volumes' archives, followed by
  * the manifest. So a file that was cut off has no manifest.
  */
-import { closeSync, fsync, openSync, rmSync, statSync, writeFile, writeSync } from 'node:fs';
+import { closeSync, fsync, openSync, rmSync, statSync, writeFileSync, writeSync } from 'node:fs';
 import { type FileHandle, realpath } from 'node:fs/promises';
 import { posix } from 'node:path';
 import { promisify } from 'node:util';
@@ -57,23 +57,22 @@ export function createSnapshotWriter(path: string): SnapshotWriter {
     flushed.catch(() => {});
     return flushed;
   };
-  // Another thread writes, so that the next chunk arrives meanwhile.
-  const append = async (data: Buffer) => {
-    await promisify(writeFile)(file, data);
+  const append = (data: Buffer) => {
+    writeFileSync(file, data);
     position += data.length;
     if (position - flushedPosition > flushBytes) void flush();
   };
   const addMember = async (name: string, content: AsyncIterable<Buffer> | Iterable<Buffer>) => {
     const headerPosition = position;
     // The header needs the size, so it is filled in afterwards.
-    await append(Buffer.alloc(blockBytes));
+    append(Buffer.alloc(blockBytes));
     let checksum = 0;
     for await (const chunk of content) {
       checksum = crc32(chunk, checksum);
-      await append(chunk);
+      append(chunk);
     }
     const size = position - headerPosition - blockBytes;
-    await append(Buffer.alloc(paddingOf(size)));
+    append(Buffer.alloc(paddingOf(size)));
     const mtime = Math.floor(Date.now() / 1000);
     const header = encodeHeader({ name, type: entryTypes.file, size, mode: 0o600, mtime });
     writeSync(file, header, 0, blockBytes, headerPosition);
@@ -83,7 +82,7 @@ export function createSnapshotWriter(path: string): SnapshotWriter {
     addVolume: (archive) => addMember(`volume-${++volumeCount}.tar`, archive),
     async finish(manifest) {
       await addMember(manifestName, [Buffer.from(`${JSON.stringify(manifest, undefined, 2)}\n`)]);
-      await append(endOfArchive);
+      append(endOfArchive);
       await flush();
       return position;
     },

@@ -1,6 +1,5 @@
 // Unpacks a snapshot's archives beside the volumes that they will replace.
 
-import { joinChunks } from '#support/async/join-chunks';
 import { messageOf } from '#support/errors';
 import { runStep, type StepHandle } from '#support/steps/run-steps';
 import { endOfArchive } from '#support/tar/header';
@@ -53,7 +52,7 @@ async function stageVolumes(
     const stage = async (keepsAttributes: boolean) => {
       const omitted: Omission[] = [];
       const stored = saved && countBytes(reader.readVolume(saved));
-      const archive = stored && !isTrusted ? joinChunks(sanitizeArchive(stored, (each) => omitted.push(each))) : stored;
+      const archive = stored && !isTrusted ? sanitizeArchive(stored, (omission) => omitted.push(omission)) : stored;
       await stageVolumeData(
         findNode(plan.nodes, node),
         { id, keepsAttributes },
