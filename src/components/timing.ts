@@ -36,7 +36,7 @@ export const timing = {
     gc_disk_headroom: [0, 0.1], // a developer's disk is often nearly full; logs of failed tasks are kept nevertheless
   },
   'embedded agent': {
-    earlyHealthChecks: ['true', 'false'], // starting tasks are probed in the default delay, and more often after it
+    earlyHealthChecks: ['true', 'false'], // starting tasks are probed in the default delay, and catalog entries more often
   },
   marathon: {
     zk_session_timeout: [2000, 10_000], // until another instance leads

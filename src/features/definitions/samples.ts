@@ -14,6 +14,8 @@ export interface SampleValues {
   nodes: number;
   /** Megabytes of memory on the smallest node. */
   leastMem?: number;
+  /** The cluster's setting `timing`. */
+  timing?: string;
   /**
    * An image with Node.js and the samples' files, for agents that have neither. Without it, samples run as plain
    * processes.
@@ -34,16 +36,14 @@ export async function sampleDefinitions(templatesDir: string, values: SampleValu
     // `hello` runs at most once on each node, so more instances could never be placed.
     app.id === 'hello' ? { ...app, instances: Math.min(app.instances ?? 1, values.nodes) } : app,
   );
-  const group = { ...rendered, apps } as SampleGroup;
-  if (values.image !== undefined) return inContainers(group, values.image) as GroupInput;
-  return ((values.leastMem ?? fullSizeNodeMb) < fullSizeNodeMb ? withLessMemory(group) : group) as GroupInput;
+  return mapNodeApps({ ...rendered, apps } as SampleGroup, (app) => adaptNodeApp(app, values)) as GroupInput;
 }
 
 interface SampleApp {
   id: string;
   instances?: number;
   mem: number;
-  healthChecks?: { protocol: string; delaySeconds?: number }[];
+  healthChecks?: object[];
   args?: [node: string, program: string];
 }
 
@@ -56,34 +56,30 @@ interface SampleGroup {
 /** Megabytes that a node needs for all samples as they are declared, with room to replace them. */
 const fullSizeNodeMb = 512;
 
-/**
- * Halves the memory of the Node.js samples, so that they fit on small nodes. The limit isn't enforced for processes.
- */
-function withLessMemory({ apps = [], groups = [], ...rest }: SampleGroup): SampleGroup {
+/** Changes the samples that are written in Node.js. */
+function mapNodeApps(
+  { apps = [], groups = [], ...rest }: SampleGroup,
+  change: (app: SampleApp) => SampleApp,
+): SampleGroup {
   return {
     ...rest,
-    apps: apps.map((app) => (app.args ? { ...app, mem: app.mem / 2 } : app)),
-    groups: groups.map(withLessMemory),
+    apps: apps.map((app) => (app.args ? change(app) : app)),
+    groups: groups.map((group) => mapNodeApps(group, change)),
   };
 }
 
-/** Converts the Node.js samples to Docker apps. Marathon checks them, since an upstream agent may lack curl. */
-function inContainers({ apps = [], groups = [], ...rest }: SampleGroup, image: string): SampleGroup {
+function adaptNodeApp(app: SampleApp, { image, timing, leastMem = fullSizeNodeMb }: SampleValues): SampleApp {
+  const changeChecks = (fields: object) => (app.healthChecks ?? []).map((check) => ({ ...check, ...fields }));
+  if (image !== undefined) {
+    const container = { networks: [{ mode: 'host' }], container: { type: 'DOCKER', docker: { image } } };
+    // Marathon checks these apps, since an upstream agent may lack curl.
+    return { ...app, healthChecks: changeChecks({ protocol: 'HTTP' }), ...container };
+  }
   return {
-    ...rest,
-    apps: apps.map((app) =>
-      app.args
-        ? {
-            ...app,
-            healthChecks: (app.healthChecks ?? []).map(({ delaySeconds: _, ...check }) => ({
-              ...check,
-              protocol: 'HTTP',
-            })),
-            networks: [{ mode: 'host' }],
-            container: { type: 'DOCKER', docker: { image } },
-          }
-        : app,
-    ),
-    groups: groups.map((group) => inContainers(group, image)),
+    ...app,
+    // The limit isn't enforced for processes, so the samples can declare less to fit on small nodes.
+    mem: leastMem < fullSizeNodeMb ? app.mem / 2 : app.mem,
+    // With development timing, an agent probes often during the default delay. Otherwise it would wait for 15 s.
+    healthChecks: changeChecks(timing === 'production' ? { delaySeconds: 0 } : {}),
   };
 }

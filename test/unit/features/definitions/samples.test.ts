@@ -9,7 +9,14 @@ const values = {
   nodes: 3,
   leastMem: 4096,
 };
-type Apps = { id: string; mem: number; args?: string[]; fetch?: unknown; container?: unknown }[];
+type Apps = {
+  id: string;
+  mem: number;
+  args?: string[];
+  fetch?: unknown;
+  container?: unknown;
+  healthChecks?: { delaySeconds?: number }[];
+}[];
 const appsOf = (group: unknown): Apps => {
   const { apps = [], groups = [] } = group as { apps?: Apps; groups?: unknown[] };
   return [...apps, ...groups.flatMap(appsOf)];
@@ -27,6 +34,16 @@ describe('the sample apps', () => {
   ])('on nodes with %d MB declare %d MB for Node.js', async (leastMem, mem) => {
     const apps = appsOf(await sampleDefinitions(templatesDir, { ...values, leastMem }));
     expect(apps.filter(({ args }) => args).map((app) => app.mem)).toEqual([mem, mem, mem, mem]);
+  });
+
+  it.each([
+    ['development', 'the default delay, in which agents probe often', undefined],
+    ['production', 'no delay', 0],
+  ])('with %s timing have %s', async (timing, _, delay) => {
+    const checks = appsOf(await sampleDefinitions(templatesDir, { ...values, timing })).flatMap(
+      (app) => app.healthChecks ?? [],
+    );
+    expect(checks.map(({ delaySeconds }) => delaySeconds)).toEqual([delay, delay, delay, delay]);
   });
 
   it('are containers of the image that has them, where agents have neither Node.js nor the files', async () => {

@@ -15,8 +15,10 @@ export interface CheckContext {
   directory: string;
   /** A process of the task, whose mount namespace COMMAND checks use. */
   pid?: number;
-  /** Whether a starting task is also probed in the default delay, and between regular probes. Only a success counts then. */
+  /** Whether a health check with the default delay also probes during that delay. Only a success counts then. */
   probesEarly?: boolean | undefined;
+  /** With `probesEarly`, a starting entry of the catalog is also probed between the regular probes. */
+  isCatalogEntry?: boolean | undefined;
 }
 
 /** Calls `once` after a delay and then repeatedly, with a pause after each run. */

@@ -68,15 +68,16 @@ export function startHealthCheck(
   const earlyProbes = needsEarlyProbes
     ? probeUntilFirstSuccess(clock, settings.intervalMs, probe, () => recordResult(true))
     : undefined;
-  // The failures of extra probes leave no trace, not even in the task's `stderr`.
+  // The failures of an entry's extra probes leave no trace, not even in the task's `stderr`.
   const probeQuietly = (signal: AbortSignal) =>
     prober.probe(target, settings.timeoutMs, signal).then(
       (result) => describeProbeFailure(result) === undefined,
       () => false,
     );
-  const extraProbes = context.probesEarly
-    ? createExtraProbes(clock, settings.intervalMs, probeQuietly, () => recordResult(true))
-    : undefined;
+  const extraProbes =
+    context.probesEarly && context.isCatalogEntry
+      ? createExtraProbes(clock, settings.intervalMs, probeQuietly, () => recordResult(true))
+      : undefined;
   const regularProbes = repeatWithPauses(clock, delayMs, settings.intervalMs, async (signal) => {
     earlyProbes?.stop();
     // Probes must not overlap, since a failure that ended after a later probe's success would count.

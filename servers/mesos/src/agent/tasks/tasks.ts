@@ -1,7 +1,7 @@
 /** The tasks that an agent runs without a custom executor: command tasks, the tasks of groups, and those with an image. */
 
 import { getOutputLimitBytes } from '#protocols/devcluster/budgets';
-import { catalogEntryLabel, entryGraceMs } from '#protocols/devcluster/graceful-stops';
+import { entryGraceMs } from '#protocols/devcluster/graceful-stops';
 import { readServerSettings } from '#protocols/devcluster/server-settings';
 import { sourceLabels } from '#protocols/marathon/source-labels';
 import {
@@ -22,6 +22,7 @@ import { buildCommandEnvironment, buildExecutorEnvironment } from './environment
 import { buildContainerStatus, usesDockerContainerizer } from './infos.ts';
 import { superviseTask, type TaskLifecycleOptions } from './lifecycle.ts';
 import { isInJournal, sendStatusUpdate } from './statuses.ts';
+import { isCatalogEntry } from './task-checks.ts';
 import { getExecutorNetworks, getSecretsFolder, getTaskSandbox, type TaskSpec } from './task-spec.ts';
 
 /** Starts a task that is in the journal. */
@@ -98,7 +99,7 @@ function runTask(
 
 /** A catalog entry without a grace period is somebody's own, or has the definition of an earlier release. */
 function selectDefaultGraceMs({ flags }: Agent, { info }: AgentTask): number | undefined {
-  if (info.labels?.labels?.some(({ key }) => key === catalogEntryLabel)) return entryGraceMs;
+  if (isCatalogEntry(info)) return entryGraceMs;
   return usesDockerContainerizer(info) ? flags.docker?.graceMs : undefined;
 }
 

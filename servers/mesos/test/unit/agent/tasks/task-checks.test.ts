@@ -8,6 +8,7 @@ import type { TaskProbeResult } from '../../../../src/agent/tasks/probe.ts';
 import { createTaskChecks } from '../../../../src/agent/tasks/task-checks.ts';
 
 const defaults = {
+  label: 'devcluster.catalog',
   probesEarly: true,
   delay: 1,
   grace: 120,
@@ -20,13 +21,13 @@ const defaults = {
 
 /** Runs a task's check with an interval of 2 s on a manual clock. @returns its reports, and when its probes started */
 async function runCheck(options: Partial<typeof defaults>) {
-  const { probesEarly, delay, grace, readyAtMs, probeMs, untilMs, directory } = { ...defaults, ...options };
+  const { label, probesEarly, delay, grace, readyAtMs, probeMs, untilMs, directory } = { ...defaults, ...options };
   const clock = createManualClock();
   const reports: { ms: number; result: string }[] = [];
   const probes: number[] = [];
   let ms = 0;
   const timing = { delay_seconds: delay, interval_seconds: 2, grace_period_seconds: grace };
-  const task = { health_check: { command: { value: 'check' }, ...timing } };
+  const task = { labels: { labels: [{ key: label }] }, health_check: { command: { value: 'check' }, ...timing } };
   const checks = createTaskChecks(task as TaskInfo, clock, {
     report: ({ healthy }) => reports.push({ ms, result: healthy ? 'healthy' : 'unhealthy' }),
     kill: () => reports.push({ ms, result: 'kill' }),
@@ -47,7 +48,7 @@ async function runCheck(options: Partial<typeof defaults>) {
   return { reports, probes };
 }
 
-describe('a starting task', () => {
+describe('a starting entry of the catalog', () => {
   test('is noticed if it becomes ready between two regular probes', async () => {
     const { reports } = await runCheck({ readyAtMs: 1100 });
     expect(reports).toEqual([{ ms: 1200, result: 'healthy' }]);
@@ -87,6 +88,9 @@ describe('a starting task', () => {
   });
 });
 
-test('with production timing, a task only gets the probes of its definition', async () => {
-  expect((await runCheck({ probesEarly: false })).probes).toEqual([1000, 3000, 5000]);
+test.each([
+  ["a user's app", { label: 'team' }],
+  ['an entry with production timing', { probesEarly: false }],
+])('%s only gets the probes of its definition', async (_, options) => {
+  expect((await runCheck(options)).probes).toEqual([1000, 3000, 5000]);
 });
