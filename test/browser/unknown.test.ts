@@ -132,18 +132,22 @@ describe.skipIf(noBrowser)('the console with missing facts', () => {
     expect(await streamOf(page).textContent()).toContain('ready to serve');
   });
 
-  it('never shows a crashing app as running while Mesos has no facts about its tasks', async () => {
+  it('shows an app that keeps crashing as degraded while Mesos has no facts about its tasks', async () => {
     const trigger = join(workspace.folder, 'crash');
     const crashOnce = async () => {
       writeFileSync(trigger, '');
       await expect.poll(() => existsSync(trigger)).toBe(false);
     };
     const page = await openPage();
-    // A busy server returns incomplete facts, for which the page rightly shows every app as checking.
-    const markFactsComplete = async (route: Route) =>
-      route.fulfill({ json: { ...(await (await route.fetch()).json()), isIncomplete: false } });
+    // A busy server returns incomplete facts, for which the page rightly shows every app as checking. A task has
+    // recovered once it outlasts the time between the crashes, so the first crash is moved far back.
+    const adjustFacts = async (route: Route) => {
+      const moveFirstCrash = (key: string, value: unknown) => (key === 'firstAt' ? '2020-01-01T00:00:00.000Z' : value);
+      const facts = JSON.parse(await (await route.fetch()).text(), moveFirstCrash);
+      await route.fulfill({ json: { ...facts, isIncomplete: false } });
+    };
     // Reloading or closing the page cancels a pending request.
-    await page.route(/incident-facts/, (route) => markFactsComplete(route).catch(() => {}));
+    await page.route(/incident-facts/, (route) => adjustFacts(route).catch(() => {}));
     await page.goto(`${url}/#/apps`);
     await findState(page, 'sound', 'running').waitFor();
     await page.evaluate(`new MutationObserver(() => {
@@ -154,11 +158,12 @@ describe.skipIf(noBrowser)('the console with missing facts', () => {
     // A new master doesn't know how earlier tasks ended.
     await page.route(/mesos\/tasks/, (route) => route.fulfill({ json: { tasks: [] } }));
     await crashOnce();
-    await findState(page, 'fragile', 'crashing').waitFor();
+    await crashOnce();
+    await findState(page, 'fragile', 'degraded').waitFor();
     await page.getByRole('row', { name: /fragile.* 1 of 1/ }).waitFor();
-    await page.waitForResponse(/v2\/apps\/fragile/);
-    await page.waitForResponse(/v2\/apps\/fragile/);
-    expect(await findState(page, 'fragile', 'crashing').count()).toBe(1);
+    await page.waitForResponse(/incident-facts/);
+    await page.waitForResponse(/incident-facts/);
+    expect(await findState(page, 'fragile', 'degraded').count()).toBe(1);
     expect(await page.evaluate('hasFlickered')).toBe(false);
 
     const release = await holdRequests(page, /mesos\/tasks/);
