@@ -195,7 +195,8 @@ function listFileReasons({ current, definition, runsFromFolder, isObserved }: Co
   if (isObserved('fileSaved')) return [{ text: 'one of its files was saved', isHidden: true }];
   if (!runsFromFolder) return [];
   if (isObserved('folderUnreadable')) return [{ text: "git can't compare its files", isHidden: true }];
-  if (isObserved('folderUnversioned')) return [{ text: 'it runs from a folder outside git', isHidden: true }];
+  if (isObserved('folderUnversioned'))
+    return [{ text: 'it runs from a folder outside git, or without a commit', isHidden: true }];
   if (!hasSameSource(current, definition)) {
     // The commit's label misses what git overlooks, such as a file's mode.
     const isHidden = commitOf(current) === commitOf(definition);
