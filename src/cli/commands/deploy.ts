@@ -9,7 +9,6 @@ import { formatChanges, formatPlan, selectUserChanges } from '../deploying/chang
 import { confirmPlan } from '../deploying/confirm-plan.ts';
 import { openDestination, withScopeUnlessTarget } from '../deploying/destination.ts';
 import { readSelection, rethrowExplained } from '../deploying/named-ids.ts';
-import { reportOmittedApps } from '../deploying/omitted-apps.ts';
 import { warnOfPendingSettings } from '../deploying/pending-settings.ts';
 import { readPlanOptions } from '../deploying/plan-options.ts';
 import { fetchAppUrls } from '../status/app-urls.ts';
@@ -17,7 +16,7 @@ import { fetchAppUrls } from '../status/app-urls.ts';
 /** `deploy [FILE|FOLDER|ID…]`: compares definitions with what runs, and deploys the changes. */
 export async function run(
   command: Context<'deploy'>,
-  { listsUnchanged = true, warnsOfOutdatedApps = true, reportsOmittedApps = true } = {},
+  { listsUnchanged = true, warnsOfOutdatedApps = true } = {},
 ): Promise<number> {
   const context = await withScopeUnlessTarget(command);
   const destination = await openDestination(context);
@@ -32,7 +31,6 @@ export async function run(
   await warnOfPendingSettings(context, destination);
   const dryRun = context.options.dryRun === true;
   const planOptions = await readPlanOptions(context, destination, !dryRun, selection);
-  if (reportsOmittedApps) await reportOmittedApps(context, destination, planOptions, 'deploy');
   const planned = await planDeployment(context, destination, { ...planOptions, wait: context.options.wait }).catch(
     (error: unknown) => rethrowExplained(context, 'deploy', error),
   );

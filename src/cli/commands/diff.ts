@@ -5,7 +5,6 @@ import type { Context } from '../commands.ts';
 import { formatPlan } from '../deploying/changes-text.ts';
 import { openDestination, withScopeUnlessTarget } from '../deploying/destination.ts';
 import { readSelection, rethrowExplained } from '../deploying/named-ids.ts';
-import { reportOmittedApps } from '../deploying/omitted-apps.ts';
 import { warnOfPendingSettings } from '../deploying/pending-settings.ts';
 import { readPlanOptions } from '../deploying/plan-options.ts';
 
@@ -15,7 +14,6 @@ export async function run(command: Context<'diff'>): Promise<void> {
   const destination = await openDestination(context);
   await warnOfPendingSettings(context, destination);
   const options = await readPlanOptions(context, destination, false, await readSelection(context, 'diff'));
-  await reportOmittedApps(context, destination, options, 'diff');
   const planned = await planDeployment(context, destination, options).catch((error: unknown) =>
     rethrowExplained(context, 'diff', error),
   );

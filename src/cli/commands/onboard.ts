@@ -147,7 +147,7 @@ async function deployFile(context: CommandContext<Record<never, never>, object>,
   };
   return deploy.run(
     { ...context, arguments: { file: [] }, output: { ...context.output, result }, findTarget: async () => undefined },
-    { listsUnchanged: false, warnsOfOutdatedApps: false, reportsOmittedApps: false },
+    { listsUnchanged: false, warnsOfOutdatedApps: false },
   );
 }
 

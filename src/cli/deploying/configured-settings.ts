@@ -72,17 +72,9 @@ function isAdapting(file: ConfigText): boolean {
   );
 }
 
-/**
- * Reads the `apps` of the command's configuration file.
- * @param onlyIfAdapted ignores a file that has neither `build` nor `variables`
- */
-export async function readConfiguredApps(
-  sources: ConfigSources,
-  file: ConfigText,
-  { onlyIfAdapted }: { onlyIfAdapted: boolean },
-): Promise<LocalSettings['apps']> {
-  if (!hasKey(file, 'apps') || (onlyIfAdapted && !hasBuildOrVariables(file))) return [];
-  return (await loadSettings(sources, file)).apps;
+/** Reads the `apps` of the command's configuration file. */
+export async function readConfiguredApps(sources: ConfigSources, file: ConfigText): Promise<LocalSettings['apps']> {
+  return hasKey(file, 'apps') ? (await loadSettings(sources, file)).apps : [];
 }
 
 /** Reads `variables` for a target, which needs only their names. */
@@ -113,7 +105,7 @@ async function loadSettings({ cwd }: ConfigSources, { path }: ConfigText): Promi
   return toLocalSettings((await loadConfig({ cwd, env: {}, file: path })).config, path);
 }
 
-const hasBuildOrVariables = (file: ConfigText) => hasKey(file, 'build') || hasKey(file, 'variables');
+export const hasBuildOrVariables = (file: ConfigText) => hasKey(file, 'build') || hasKey(file, 'variables');
 
 function hasCommand({ text }: ConfigText): boolean {
   const apps = text.includes('command') ? valueAt(readYaml(text).value, ['apps']) : undefined;

@@ -71,7 +71,7 @@ async function indexProjectIds(context: Context<'deploy'>): Promise<IdIndex> {
 export async function listProjectDefinitions(context: CommandContext): Promise<PlanOptions['paths']> {
   const sources = configSources(context);
   const file = await findFile(sources);
-  const apps = file ? await readConfiguredApps(sources, file, { onlyIfAdapted: false }) : [];
+  const apps = file ? await readConfiguredApps(sources, file) : [];
   if (apps.length > 0) return toRelativePaths(context.cwd, apps);
   return projectNames.filter((name) => existsSync(join(context.cwd, name))).slice(0, 1);
 }

@@ -22,7 +22,6 @@ import { confirmPlan } from './confirm-plan.ts';
 import { confirmChange, needsConfirmation } from './destination.ts';
 import { noteMissingFileEvents } from './file-event-notes.ts';
 import { createArgumentExplainer } from './named-ids.ts';
-import { reportOmittedApps } from './omitted-apps.ts';
 import { createPendingSettingsWarner } from './pending-settings.ts';
 import { readPlanOptions } from './plan-options.ts';
 import { createSaveReporter, printStep } from './save-report.ts';
@@ -36,7 +35,6 @@ export async function runWatch(
 ): Promise<never> {
   const { progress, renderer, options, globals } = context;
   const planOptions = await readPlanOptions(context, destination, true, selection);
-  await reportOmittedApps(context, destination, planOptions, 'deploy');
   const paths = listWatchedDefinitions(context, planOptions);
   const explain = await createArgumentExplainer(context, 'deploy');
   await checkSelectedIds(context, destination, planOptions).catch((error: unknown) => Promise.reject(explain(error)));

@@ -159,7 +159,14 @@ describe('`deploy` on a cluster takes', () => {
     ['its arguments', { 'devcluster.yml': apps }, ['db.json'], ['db.json']],
     ['marathon.json without a configuration', own, [], ['marathon.json']],
     ['marathon.json if no apps are configured', { ...own, 'devcluster.yml': variables('a') }, [], ['marathon.json']],
-    ['marathon.json before configured apps', { ...own, 'devcluster.yml': apps }, [], ['marathon.json']],
+    ['the configured apps and marathon.json', { ...own, 'devcluster.yml': apps }, [], ['web.json', 'marathon.json']],
+    [
+      'a listed marathon.json once',
+      { ...own, 'devcluster.yml': 'apps: [./marathon.json, web.json]' },
+      [],
+      ['marathon.json', 'web.json'],
+    ],
+    ['the folder in place of its marathon.json', { ...own, 'devcluster.yml': 'apps: [.]' }, [], ['.']],
     ['adapted apps before marathon.json', { ...own, 'devcluster.yml': adapted }, [], ['web.json']],
     [
       'marathon.json before the apps of an outer folder',
