@@ -147,11 +147,9 @@ describe.skipIf(skippedWithout('git', 'a repository with templates'))('a reposit
     expect(existsSync(join(workspace.folder, 'for-target'))).toBe(false);
   });
 
-  it('takes marathon.json without `build` and `variables`, and the apps if there is none', async () => {
-    await write({ 'devcluster.yml': 'apps: [ops/worker.txt]' });
-    expect((await workspace.run('diff')).stdout).toBe('+ /production is new\n    starts 1 task\n');
+  it('takes the apps, except in another folder with a marathon.json', async () => {
     await write({
-      'devcluster.yml': 'apps: [ops/worker.txt]\nvariables: {}',
+      'devcluster.yml': 'apps: [ops/worker.txt]',
       'sub/marathon.json': '{"id": "/sub", "cmd": "sleep 1"}',
     });
     const diffIn = (folder: string) =>
@@ -159,7 +157,8 @@ describe.skipIf(skippedWithout('git', 'a repository with templates'))('a reposit
         cwd: join(workspace.folder, folder),
         env: workspace.environment,
       });
-    expect([diffIn('sub'), diffIn('code')].map(String)).toEqual([
+    expect([diffIn('.'), diffIn('sub'), diffIn('code')].map(String)).toEqual([
+      '  /worker stays as it is\n',
       '+ /sub is new\n    starts 1 task\n',
       '  /worker stays as it is\n',
     ]);

@@ -217,21 +217,6 @@ describe.skipIf(none)('a terminal', () => {
       expect(await typist.finish(watch, 130)).toMatch(/^✔ deploy \/web in [\d.]+ s \(unchanged\)$/m);
     });
 
-    it('`deploy`, `diff` and `--watch` name the `apps` that marathon.json leaves out', async () => {
-      saveApp('marathon');
-      // This name makes the command wider than the window, and a line break would spoil it for pasting.
-      saveApp('background-worker');
-      save('devcluster.yml', 'apps: [marathon.json, background-worker.json]');
-      const findAdvice = (screen: string) => screen.match(/(?<=the\s+other\s+`apps`,\s+run:\n +)\S.*/g);
-      const files = 'marathon.json background-worker.json';
-      for (const command of ['diff', 'deploy --dry-run', 'deploy --target local'].map((each) => `devcluster ${each}`))
-        expect(findAdvice(await typist.run(command))).toEqual([`${command} ${files}`]);
-      const watch = typist.start('exec devcluster deploy --watch');
-      await watch.sees(/deploy \/marathon in/);
-      watch.type(ctrlC);
-      expect(findAdvice(await typist.finish(watch, 130))).toEqual([`devcluster deploy --watch ${files}`]);
-    });
-
     it("`deploy --watch` prints a crashed app's trace once", async () => {
       // Without a backoff, all tasks could end before their output is followed. So the first one waits until it is shown.
       const flag = join(workspace.folder, 'trace-is-shown');

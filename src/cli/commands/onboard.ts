@@ -132,18 +132,18 @@ async function deployFirstApp(onboarding: Onboarding): Promise<void> {
   printHeading(onboarding, '4. First app');
   if (!definition && (await confirmOrAssumeYes(context, 'Write a small example app into marathon.json, and run it?')))
     await writeFile(join(context.cwd, 'marathon.json'), `${JSON.stringify(firstApp, undefined, 2)}\n`, { flag: 'wx' });
-  const file = findProjectDefinition(context);
-  if (file) onboarding.exitCode = await runCommand(onboarding, 'deploy', { run: (each) => deployFile(each, file) }, {});
+  if (findProjectDefinition(context))
+    onboarding.exitCode = await runCommand(onboarding, 'deploy', { run: deployProject }, {});
   else reports.push({ step: 'deploy', state: 'skipped' });
 }
 
-/** Runs `deploy` on the cluster. Its "nothing to change" is replaced, since `up` may have deployed the same file a moment ago. */
-async function deployFile(context: CommandContext<Record<never, never>, object>, file: string): Promise<number> {
+/** Runs `deploy` on the cluster. Its "nothing to change" is replaced, since `up` may have deployed the same apps a moment ago. */
+async function deployProject(context: CommandContext<Record<never, never>, object>): Promise<number> {
   const deploy = await import('./deploy.ts');
   const result: Output['result'] = (document, text) => {
     const { deployments } = document as { deployments: DeploymentOutcome[] };
     const isUnchanged = deployments.every(({ state, apps }) => state !== 'failed' && apps.length === 0);
-    context.output.result(document, isUnchanged ? `${basename(file)} is deployed.` : text);
+    context.output.result(document, isUnchanged ? 'The project is deployed.' : text);
   };
   return deploy.run(
     { ...context, arguments: { file: [] }, output: { ...context.output, result }, findTarget: async () => undefined },
@@ -209,7 +209,7 @@ async function formatNextCommands(context: Context<'onboard'>): Promise<string> 
   return formatTable(rows, context.output.style, '  ');
 }
 
-/** Returns the path of the folder's marathon.json (.yml, .yaml), which is what `deploy` reads by default. */
+/** Returns the path of the folder's marathon.json (.yml, .yaml). */
 function findProjectDefinition({ cwd }: Context<'onboard'>): string | undefined {
   return projectNames.map((name) => join(cwd, name)).find((path) => existsSync(path));
 }

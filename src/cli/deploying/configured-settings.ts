@@ -66,8 +66,7 @@ function adaptsDefinitions({ patches, build, prepare, variables, apps }: Cluster
 function isAdapting(file: ConfigText): boolean {
   return (
     /^[^#\n]*\bpatches["']?\s*:/m.test(file.text) ||
-    hasBuildOrVariables(file) ||
-    hasKey(file, 'prepare') ||
+    ['build', 'variables', 'prepare'].some((key) => hasKey(file, key)) ||
     hasCommand(file)
   );
 }
@@ -104,8 +103,6 @@ export async function readStrictSetting(context: CommandContext): Promise<boolea
 async function loadSettings({ cwd }: ConfigSources, { path }: ConfigText): Promise<LocalSettings> {
   return toLocalSettings((await loadConfig({ cwd, env: {}, file: path })).config, path);
 }
-
-export const hasBuildOrVariables = (file: ConfigText) => hasKey(file, 'build') || hasKey(file, 'variables');
 
 function hasCommand({ text }: ConfigText): boolean {
   const apps = text.includes('command') ? valueAt(readYaml(text).value, ['apps']) : undefined;

@@ -11,7 +11,7 @@ import { configSources } from '../cluster/configuration.ts';
 import { resolveClusterName } from '../cluster/open-cluster.ts';
 import type { Context } from '../commands.ts';
 import type { CommandContext } from '../table/spec.ts';
-import { hasBuildOrVariables, readConfiguredApps, readDeclaredVariables } from './configured-settings.ts';
+import { readConfiguredApps, readDeclaredVariables } from './configured-settings.ts';
 import { listProjectDefinitions, toRelativePaths } from './named-ids.ts';
 
 /** @param builds whether to build the images, or only to name them */
@@ -47,23 +47,21 @@ function chooseBuildPolicy({ options }: Context<'deploy'>): PlanOptions['image']
 }
 
 /**
- * Without arguments, the `apps` of devcluster.yml are deployed, as by `up`, and so is the marathon.json beside it. With
- * `build` or `variables`, an unlisted marathon.json is left out, because it is then often the variant for production. A user
- * who has changed to another folder with a marathon.json means only that app.
+ * Without arguments, the `apps` of devcluster.yml are deployed, as by `up`. The current folder's marathon.json is deployed
+ * if there are none, or if devcluster.yml lies elsewhere, since a user who has changed to an app's folder means that app.
  */
 async function listDefinitionsForCluster(context: Context<'deploy'>): Promise<PlanOptions['paths']> {
   if (context.arguments.file.length > 0) return context.arguments.file;
   const sources = configSources(context);
-  const ownDefinition = projectNames.find((name) => existsSync(join(context.cwd, name)));
+  const hasOwnDefinition = projectNames.some((name) => existsSync(join(context.cwd, name)));
   // With a marathon.json, `readLocalSettings` reports a file that is missing or unreadable.
-  const file = await findFile(sources).catch((error: unknown) => (ownDefinition ? undefined : Promise.reject(error)));
-  if (!file || (ownDefinition && dirname(file.path) !== context.cwd)) return definitionPaths(context);
+  const file = await findFile(sources).catch((error: unknown) =>
+    hasOwnDefinition ? undefined : Promise.reject(error),
+  );
+  if (!file || (hasOwnDefinition && dirname(file.path) !== context.cwd)) return definitionPaths(context);
   const apps = await readConfiguredApps(sources, file);
   if (apps.length === 0) return definitionPaths(context);
-  const paths = toRelativePaths(context.cwd, apps);
-  // The item `.` stands for the folder's marathon.json.
-  const isListed = paths.some((path) => path === ownDefinition || path === '.');
-  return !ownDefinition || isListed || hasBuildOrVariables(file) ? paths : [...paths, ownDefinition];
+  return toRelativePaths(context.cwd, apps);
 }
 
 /** The files and folders that a command names; by default, the definition of the project in the current folder. */

@@ -55,7 +55,7 @@ export const appCommands = [
         name: 'file',
         label: 'file|app',
         summary:
-          "JSON or YAML files or folders, - for stdin, or ids of the project's apps, pods and groups; default: the configured apps and marathon.json",
+          "JSON or YAML files or folders, - for stdin, or ids of the project's apps, pods and groups; default: the configured apps, or marathon.json",
         variadic: true,
         names: 'project',
         takesFiles: true,

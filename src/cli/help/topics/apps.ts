@@ -16,8 +16,8 @@ export const appTopics = {
     notes: [
       "An app without a health check counts as healthy once it has stayed up for a second. If retrying can't " +
         'help, `deploy` fails without waiting for the timeout.',
-      'Without an argument, `deploy` reads the `apps` of devcluster.yml, and the marathon.json beside it unless ' +
-        "devcluster.yml also has `build` or `variables`. With --target, or in an app's own folder, it reads only marathon.json.",
+      'Without an argument, `deploy` reads the `apps` of devcluster.yml. It reads marathon.json instead if there ' +
+        "are none, with --target, or in an app's own folder.",
       'If you name an app by its id, `deploy` also deploys the apps that it needs and that are missing. Ids ' +
         "don't work with --target.",
     ],

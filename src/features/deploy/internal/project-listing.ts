@@ -20,7 +20,7 @@ export interface ProjectListing {
   folder: string;
   /** The items of `apps`, with real paths. */
   apps: Items;
-  /** The marathon.json that a plain `deploy` reads in place of `apps`. */
+  /** The marathon.json that a plain `deploy` reads if there are no `apps`. */
   defaultFile: string | undefined;
   /** The real paths of the files that `apps` and `defaultFile` stand for. */
   files: ReadonlySet<string>;
@@ -66,9 +66,7 @@ async function readSettings(file: string): Promise<RawConfig | undefined> {
 
 async function createListing(key: string, folder: string, settings: RawConfig): Promise<ProjectListing> {
   const apps = (settings.apps ?? []).map((item) => (typeof item === 'string' ? identifyItem(folder, item) : item));
-  // Beside these settings, marathon.json is the variant for production.
-  const isAdapted = apps.length > 0 && ('build' in settings || 'variables' in settings);
-  const defaultFile = isAdapted ? undefined : findDefaultFile(folder);
+  const defaultFile = apps.length > 0 ? undefined : findDefaultFile(folder);
   const paths = [...apps, defaultFile].filter((item) => typeof item === 'string');
   const files = await Promise.all(paths.map((path) => listCandidateFiles(path).catch(fallBackTo([]))));
   const catalog = settings.catalog ?? [];

@@ -153,27 +153,13 @@ describe("a target's forbidden variables", () => {
 describe('`deploy` on a cluster takes', () => {
   const own = { 'marathon.json': {} };
   const apps = 'apps: [web.json]\n';
-  const adapted = apps + variables('a');
 
   it.each<[string, Files, string[], string[]]>([
     ['its arguments', { 'devcluster.yml': apps }, ['db.json'], ['db.json']],
     ['marathon.json without a configuration', own, [], ['marathon.json']],
     ['marathon.json if no apps are configured', { ...own, 'devcluster.yml': variables('a') }, [], ['marathon.json']],
-    ['the configured apps and marathon.json', { ...own, 'devcluster.yml': apps }, [], ['web.json', 'marathon.json']],
-    [
-      'a listed marathon.json once',
-      { ...own, 'devcluster.yml': 'apps: [./marathon.json, web.json]' },
-      [],
-      ['marathon.json', 'web.json'],
-    ],
-    ['the folder in place of its marathon.json', { ...own, 'devcluster.yml': 'apps: [.]' }, [], ['.']],
-    ['adapted apps before marathon.json', { ...own, 'devcluster.yml': adapted }, [], ['web.json']],
-    [
-      'marathon.json before the apps of an outer folder',
-      { ...own, '../devcluster.yml': adapted },
-      [],
-      ['marathon.json'],
-    ],
+    ['the configured apps before marathon.json', { ...own, 'devcluster.yml': apps }, [], ['web.json']],
+    ['marathon.json before the apps of an outer folder', { ...own, '../devcluster.yml': apps }, [], ['marathon.json']],
     ['the apps of an outer folder', { '../devcluster.yml': 'apps: [web.json, shop]' }, [], ['../web.json', '.']],
   ])('%s', async (_, files, args, paths) => {
     const { context } = await createContext(files, args);
