@@ -2,5 +2,4 @@ import type { PageOptions } from '../manual/page.ts';
 
 export const options: PageOptions = {
   needsRoot: true,
-  failing: ['sudo -u nobody'],
 };

@@ -11,7 +11,7 @@ import type { CommandStep, PageOptions } from './page.ts';
 import type { Project } from './project.ts';
 
 /** The pages show these ports in the load balancer's URLs and in the apps' own URLs. */
-const shownPorts = { balancer: '.localhost:8187', app: '.localhost:30287' };
+const shownPorts = { balancer: '.localhost:24187', app: '.localhost:30287' };
 
 /** Each attempt reads a whole screen or runs a command, so attempts are less frequent than those of `eventually`. */
 const repeatUntilPassed = (check: () => Promise<void>) => vi.waitFor(check, { timeout: deadlineMs, interval: 200 });
