@@ -15,8 +15,6 @@ export interface PageOptions {
   repeated?: readonly string[];
   /** Whether a command runs as another user, which only root can arrange without a password. */
   needsRoot?: boolean;
-  /** Texts of the commands that must fail although they show no `error:`. */
-  failing?: readonly string[];
 }
 
 export interface FileStep {

@@ -49,7 +49,7 @@ export function createReader(project: Project, options: PageOptions, upOutput: s
     const { terminal, readScreen } = startCommand(step.command);
     const code = await terminal.ended.finally(terminal.kill);
     const output = await readScreen();
-    const mustFail = /^error: /m.test(step.shown) || isListed(step, options.failing);
+    const mustFail = /^error: /m.test(step.shown);
     if (mustFail !== (code !== 0)) throw new Error(`$ ${step.command}\n${output}\n\nThe command exited with ${code}.`);
     checkOutput(step, output);
   }
