@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError, exitCodes } from '#support/errors';
 import { runSteps } from '#support/steps/run-steps';
@@ -201,7 +201,7 @@ async function formatNextCommands(context: Context<'onboard'>): Promise<string> 
     [adaptCommands('devcluster apps'), 'list the apps'],
     ...(app ? [[adaptCommands`devcluster logs ${app} -f`, "follow an app's output"]] : []),
     definition
-      ? [adaptCommands('devcluster deploy'), `apply your changes to ${basename(definition)}`]
+      ? [adaptCommands('devcluster deploy'), "apply your changes to the project's apps"]
       : [adaptCommands('devcluster up'), 'apply your changes to devcluster.yml and its apps'],
     [adaptCommands('devcluster secret set NAME'), 'store a value that apps use as {{secret.NAME}}'],
     [adaptCommands('devcluster down'), 'remove the cluster, after saving its data'],
