@@ -17,7 +17,14 @@ import { findTreeMembers, type TaggedProcess } from '#support/processes/process-
 import type { Cancel, Clock } from '#support/time/clock';
 import { noteBackgroundProcesses } from '../inspection/task-notes.ts';
 import { matchSandboxTag, type ProcessScans } from './scans.ts';
-import { type LaunchSpec, readWrappedCommandEnd, spawnWrapped, type Wrapper, writeWrapper } from './wrapper.ts';
+import {
+  awaitRecord,
+  type LaunchSpec,
+  readWrappedCommandEnd,
+  spawnWrapped,
+  type Wrapper,
+  writeWrapper,
+} from './wrapper.ts';
 
 /** A command that runs in its sandbox, in a session of its own. */
 export interface RunningCommand {
@@ -37,7 +44,10 @@ export interface RunningCommand {
 }
 
 export interface CommandLauncher {
-  /** @throws system errors when the process can't be started */
+  /**
+   * Resolves once the sandbox has the command's record, by which a later agent finds it.
+   * @throws system errors when the process can't be started
+   */
   launch(spec: LaunchSpec): Promise<RunningCommand>;
   /** Takes over a running command that an earlier agent launched. */
   adopt(directory: string, leader: ProcessIdentity): RunningCommand;
@@ -86,7 +96,7 @@ interface CommandState {
   /** Returns undefined once the command has ended, since another process may then have its pid. */
   readonly identity: () => ProcessIdentity | undefined;
   /** When the command was launched, in monotonic milliseconds. It is -Infinity for an adopted command. */
-  readonly startedAt: number;
+  startedAt: number;
   /** A job's wrapper leaves processes of its own behind. */
   readonly isJob?: boolean;
   /**
@@ -136,7 +146,6 @@ async function launch(launcher: Launcher, spec: LaunchSpec): Promise<RunningComm
     directory,
     pid,
     identity,
-    startedAt: launcher.clock.monotonic(),
     isJob: spec.job !== undefined,
   });
   child.once('exit', (code, signal) => {
@@ -145,19 +154,14 @@ async function launch(launcher: Launcher, spec: LaunchSpec): Promise<RunningComm
     void handleCommandEnd(state, readWrappedCommandEnd(directory, code, signal));
   });
   child.unref();
+  await awaitRecord(child);
+  state.startedAt = launcher.clock.monotonic();
   return command;
 }
 
 function adopt(launcher: Launcher, directory: string, leader: ProcessIdentity): RunningCommand {
   const identity = () => (isAlive(leader) ? leader : undefined);
-  const startedAt = Number.NEGATIVE_INFINITY;
-  const { running: state, command } = createCommandHandle({
-    launcher,
-    directory,
-    pid: leader.pid,
-    identity,
-    startedAt,
-  });
+  const { running: state, command } = createCommandHandle({ launcher, directory, pid: leader.pid, identity });
   let hasStopped = false;
   const checkForEnd = async () => {
     // The process is checked before its record is read: if it is gone by now, the record is final.
@@ -212,12 +216,11 @@ function poll(launcher: Launcher, check: () => void): Cancel {
 }
 
 /** Creates the state and the handle of a command, whether it was launched or adopted. */
-function createCommandHandle(
-  fields: Pick<CommandState, 'launcher' | 'directory' | 'pid' | 'identity' | 'startedAt' | 'isJob'>,
-) {
+function createCommandHandle(fields: Pick<CommandState, 'launcher' | 'directory' | 'pid' | 'identity' | 'isJob'>) {
   const exited = withResolvers<CommandEnd | undefined>();
   const state: CommandState = {
     ...fields,
+    startedAt: Number.NEGATIVE_INFINITY,
     signalled: [],
     onExit: exited.resolve,
     cancelKill: undefined,

@@ -1,6 +1,8 @@
 import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { closeSync, openSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Readable } from 'node:stream';
 import { noteMarkers } from '#protocols/devcluster/markers';
 import { readTaskRecord } from '#protocols/mesos/task-processes';
 import { type CommandEnd, taskRecordFile } from '#protocols/mesos/task-record';
@@ -43,6 +45,7 @@ ${
     ? 'read -r s </proc/$$/task/$$/stat; echo "started $s" >&2'
     : `echo "started $$ UTC $(${fixedLocalePs} -o lstart= -p $$)" >&2`
 }
+exec 4>&-
 command -v "$1" >/dev/null || { echo "Failed to execute '$1': ${noteMarkers.missingProgram}" >&3; echo 'ended 1' >&2; exit 1; }
 ${runCommand}
 echo "ended $s" >&2
@@ -130,7 +133,7 @@ export function spawnWrapped(
         cwd: directory,
         env: environment,
         detached: true,
-        stdio: [job?.hasInput ? 'pipe' : 'ignore', 'ignore', 'ignore', scriptFd],
+        stdio: [job?.hasInput ? 'pipe' : 'ignore', 'ignore', 'ignore', scriptFd, 'pipe'],
       });
       if (child.pid === undefined) throw await new Promise<Error>((resolve) => child.once('error', resolve));
       return child;
@@ -142,6 +145,14 @@ export function spawnWrapped(
   };
   const retryable = (error: unknown) => systemCode(error) === 'EAGAIN';
   return retry(trySpawn, { delayMs: 50, timeoutMs: 2000, retryable });
+}
+
+/**
+ * Waits until the wrapper has recorded its identity or has ended: either closes its file descriptor 4. Before that, only
+ * its parent can find it, since /proc shows no environment while a process executes a new program.
+ */
+export async function awaitRecord(wrapper: ChildProcess): Promise<void> {
+  await once((wrapper.stdio[4] as Readable).resume(), 'end');
 }
 
 /** How a command ended, after its wrapper has exited. */

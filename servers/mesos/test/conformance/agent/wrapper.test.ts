@@ -61,6 +61,21 @@ function testWrapper(shell: string): void {
     expect(await findTaskRecords(directory)).toEqual([]);
   });
 
+  test('has its record when the launch ends, even if it is slow to start', async () => {
+    const enterNames = async () => ['/bin/sh', '-c', 'sleep 0.2; exec "$@"', 'sh'];
+    const launcher = createCommandLauncher({ clock: systemClock, scans, folder, shell, enterNames });
+    const environment = { PATH: '/usr/bin:/bin', MESOS_SANDBOX: directory };
+    const command = await launcher.launch({ directory, command: ['true'], environment });
+    expect((await readTaskRecord(directory))?.leader.pid).toBe(command.pid);
+    await command.exited;
+  });
+
+  test('ends the launch if it never runs', async () => {
+    const launcher = createCommandLauncher({ clock: systemClock, scans, folder, enterNames: async () => ['false'] });
+    const command = await launcher.launch({ directory, command: ['true'], environment: { PATH: '/usr/bin:/bin' } });
+    expect(await command.exited).toEqual({ status: 1 });
+  });
+
   describe('for a job', () => {
     const launchJob = async (script: string, hasInput = false) => {
       const launcher = createCommandLauncher({ clock: systemClock, scans, folder, shell });
