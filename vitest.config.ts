@@ -81,7 +81,6 @@ export default defineConfig({
     server: { deps: { external: [/precompiled-runner/] } },
     projects: [
       {
-        extends: true,
         test: {
           name: 'main',
           include: [
@@ -92,7 +91,6 @@ export default defineConfig({
         },
       },
       {
-        extends: true,
         test: {
           ...clusterTests,
           name: 'browser',
@@ -101,7 +99,6 @@ export default defineConfig({
         },
       },
       {
-        extends: true,
         test: {
           ...clusterTests,
           name: 'clusters',
@@ -117,7 +114,6 @@ export default defineConfig({
       },
       // This file has both a browser and a Docker network, so it runs alone.
       {
-        extends: true,
         test: { ...clusterTests, name: 'browser-docker', include: [browserWithDocker], sequence: { groupOrder: 2 } },
       },
     ],

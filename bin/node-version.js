@@ -1,30 +1,16 @@
 // This runs before everything else, on any version of Node.js: no syntax or function that old ones lack.
 
-/** @param {string} version `20.17.0` @param {string} range `^20.17` or `>=22.2` */
-function isIn(version, range) {
-  const have = version.split('.').map(Number);
-  const least = range.match(/\d+/g).map(Number);
-  return have[0] === least[0] ? have[1] >= (least[1] || 0) : have[0] > least[0] && range[0] !== '^';
-}
-
-/** @param {string} range */
-function inWords(range) {
-  const least = range.replace(/^\D+/, '');
-  return range[0] === '^' ? `${least} or a later ${least.split('.')[0]}.x` : `${least} or newer`;
-}
-
-/** Building needs these versions, since Vite does. A built package runs on all that `engines` of package.json names. */
-exports.buildVersions = '^20.19 || >=22.12';
-
 /**
  * The error for a version of Node.js that devcluster doesn't run on, with the fields of a DevclusterError.
- * @param {string} required `engines.node` of package.json: ranges with `^` or `>=`, joined by `||`
+ * @param {string} required `engines.node` of package.json, such as `>=26.15`
  * @returns undefined if the version is supported
  */
 exports.unsupportedNode = (required, version = process.versions.node) => {
-  const ranges = required.split('||').map((range) => range.trim());
-  if (ranges.some((range) => isIn(version, range))) return undefined;
-  const message = `devcluster needs Node.js ${ranges.map(inWords).join(', or ')}, but this is ${version}`;
+  const minimum = required.replace('>=', '');
+  const [major, minor] = version.split('.').map(Number);
+  const [leastMajor, leastMinor] = minimum.split('.').map(Number);
+  if (major === leastMajor ? minor >= leastMinor : major > leastMajor) return undefined;
+  const message = `devcluster needs Node.js ${minimum} or newer, but this is ${version}`;
   return Object.assign(new Error(`${message} (${process.execPath})`), {
     name: 'DevclusterError',
     kind: 'missing',
@@ -32,16 +18,6 @@ exports.unsupportedNode = (required, version = process.versions.node) => {
     hint: 'Install a current version of Node.js (https://nodejs.org), and run it again with that.',
     details: { version, required },
   });
-};
-
-/** The error for a version of Node.js that can't build devcluster, or undefined if this version can. */
-exports.findBuildNodeError = () => {
-  const error = exports.unsupportedNode(exports.buildVersions);
-  if (!error) return undefined;
-  error.message = `Building ${error.message}`;
-  error.hint =
-    'Switch to such a version, and run `npm ci` again. A packed file also runs on older ones: see docs/start/installing.md.';
-  return error;
 };
 
 /**

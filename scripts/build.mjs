@@ -7,7 +7,6 @@ import { mkdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
-import { exitIfNodeCannotBuild } from './bundling/build-node.mjs';
 import { writeBuildStamp } from './bundling/build-stamp.mjs';
 import { bundledPackages } from './bundling/bundled-packages.mjs';
 import { buildCachedBundle, buildMappedBundle } from './bundling/cached-bundle.mjs';
@@ -17,8 +16,6 @@ import { writeSbom } from './bundling/sbom.mjs';
 import { stubbedPackages } from './bundling/stubbed-packages.mjs';
 import { unmocked } from './bundling/unmocked.mjs';
 import { checkedModules, writeVersionCheck } from './bundling/version-check.mjs';
-
-await exitIfNodeCannotBuild();
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const dist = join(root, 'dist');
@@ -32,7 +29,7 @@ const library = {
   bundle: true,
   metafile: true,
   platform: 'node',
-  target: 'node20.17',
+  target: 'node26',
   logLevel: 'warning',
   legalComments: 'none',
   minifySyntax: true,

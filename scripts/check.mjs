@@ -4,7 +4,6 @@
 // npm run lint, npm run typecheck: only that check, for all files.
 // npm run format: corrects what the linter can.
 import { execFileSync } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
 import { installLinters, linterPath } from './linters/install.mjs';
 import { listPartFolders } from './parts.mjs';
 import { root, runSteps } from './steps.mjs';
@@ -59,7 +58,7 @@ function selectSteps() {
   return process.argv.includes('--changed') ? checksOfChanges() : checks;
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) {
+if (import.meta.main) {
   if (!process.argv.includes('--types')) installLinters();
   process.exitCode = (await runSteps(selectSteps())) ? 0 : 1;
 }

@@ -34,7 +34,7 @@ if (unsupported) {
   console.error(`The tools that build devcluster aren't installed. Run \`npm ci --include=dev\` in ${root}`);
   process.exitCode = 1;
 } else if (command !== 'exec' || !has('dist/types')) {
-  // In this folder `npx devcluster` installs the project into npx's cache first, as a link (npm 10: at each call), and
+  // In this folder `npx devcluster` installs the project into npx's cache first, as a link, and
   // npm prepares what it links, though `npm ci` has built it.
   await buildIfChanged();
 }

@@ -1,4 +1,4 @@
-// Installs the packed package, and runs a cluster under another minor version of Node.js than the one that has built it.
+// Installs the packed package, and runs a cluster under another release of Node.js than the one that has built it.
 // The two versions share a version of V8, which therefore accepts the other's code caches. Node.js comes from npm.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -7,12 +7,11 @@ import { root } from '../scripts/steps.mjs';
 import { exitOnSignals, runInterruptibly } from './released/interruption.mjs';
 import { hasEngine, readOutput } from './released/programs.mjs';
 
-/** Chooses the oldest supported release of the running major version, or the next one if that is the running release. */
+/** Chooses the oldest supported release, or the next patch if that is the running release. */
 function chooseOtherVersion() {
-  const [major, minor] = process.versions.node.split('.').map(Number);
   const { engines } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
-  const oldestMinor = Number(new RegExp(`\\b${major}\\.(\\d+)`).exec(engines.node)?.[1] ?? 0);
-  return `${major}.${minor === oldestMinor ? oldestMinor + 1 : oldestMinor}.0`;
+  const minimum = engines.node.replace('>=', '');
+  return `${minimum}.${process.versions.node === `${minimum}.0` ? 1 : 0}`;
 }
 
 /** Installs devcluster and the other Node.js in the folder, and returns the folder that has that Node.js. */

@@ -21,7 +21,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v6
         with:
-          node-version: 22
+          node-version: 26
           cache: npm
       - run: >-
           sudo apt-get update &&
@@ -45,7 +45,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 45
     container:
-      image: node:22-bookworm
+      image: node:26-bookworm
       options: --cap-add SYS_ADMIN --cap-add NET_ADMIN --cap-add SYS_PTRACE --device /dev/net/tun --security-opt apparmor=unconfined --shm-size 4g
     steps:
       - uses: actions/checkout@v6

@@ -15,7 +15,7 @@ const options = {
   absWorkingDir: root,
   bundle: true,
   platform: 'node',
-  target: 'node20.17',
+  target: 'node26',
   // Node.js starts faster without its loader for ES modules.
   format: 'cjs',
   charset: 'ascii',

@@ -2,9 +2,8 @@
 // (#support/command-lines). An unmarked hint to `devcluster down` would lack `-c NAME`, and name another cluster.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { parseAst } from 'vite';
-import { loadSources } from '../load-sources.mjs';
+import { commands } from '../../src/cli/commands.ts';
 import { listSourceFiles } from '../parts.mjs';
 import { root } from '../steps.mjs';
 
@@ -45,8 +44,7 @@ function isMarked(literal, parent) {
   return marks.includes(mark?.name);
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  const { commands } = await loadSources(root, ["export { commands } from './src/cli/commands.ts';"]);
+if (import.meta.main) {
   const names = commands.map(({ name }) => name);
   for (const file of listSourceFiles(root).filter((path) => path.endsWith('.ts') && !exemptFiles.test(path))) {
     const source = readFileSync(join(root, file), 'utf8');

@@ -1,7 +1,6 @@
 // node scripts/checks/check-test-selections.mjs: lists the tests that neither CI nor `npm run test:release` would run.
 import { readdirSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { createVitest } from 'vitest/node';
 import { findTestFiles, includesTest, selections } from '../../test/support/test-selections.mjs';
 import { root } from '../steps.mjs';
@@ -57,7 +56,7 @@ function listTestFiles(folder) {
   });
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) {
+if (import.meta.main) {
   const unselected = await findUnselectedTests(root);
   if (unselected.length > 0) {
     console.error(`Neither CI nor \`npm run test:release\` runs these tests:\n${unselected.join('\n')}`);

@@ -2,7 +2,6 @@
 // fails a sound test on a busy machine, so tests have only the one in test/support/deadline.ts.
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { parseAst } from 'vite';
 import { listPartFolders } from '../parts.mjs';
 import { root } from '../steps.mjs';
@@ -72,7 +71,7 @@ function listSources(path) {
   return readdirSync(path).flatMap((name) => listSources(join(path, name)));
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) {
+if (import.meta.main) {
   const given = process.argv.slice(2).map((path) => resolve(path));
   const all = listPartFolders(root, 'test').flatMap((tests) => folders.map((folder) => join(root, tests, folder)));
   const files = (given.length > 0 ? given : all.filter((folder) => existsSync(folder))).flatMap(listSources);

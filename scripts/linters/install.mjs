@@ -1,6 +1,4 @@
 // Installs the linters when a check first needs them, so that a user's `npm ci` doesn't download them.
-//
-// The package.json beside this file keeps knip's strip-json-comments at 5.0.3, since 5.1 requires Node.js 22.
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

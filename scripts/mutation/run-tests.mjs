@@ -63,4 +63,4 @@ function describeFile(module, startMs) {
   return { file, isQuick: module.project.name === 'main', hasFailed: !module.ok(), startMs, endMs: Date.now(), tests };
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) process.on('message', serveRequest);
+if (import.meta.main) process.on('message', serveRequest);

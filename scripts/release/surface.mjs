@@ -3,20 +3,19 @@
 // test/unit/scripts/surface.test.ts says what has gone since.
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { API, SymbolFlags } from 'typescript/unstable/sync';
+import { pathToFileURL } from 'node:url';
+import { API, SymbolFlags } from 'typescript/sync';
 import { parse } from 'yaml';
-import { loadSources } from '../load-sources.mjs';
 import { listSourceFiles } from '../parts.mjs';
 
 /** @returns {Promise<Record<string, Record<string, string[]>>>} names by what they belong to, by the kind of that */
 export async function surfaceOf(root) {
   const read = (file) => readFile(join(root, file), 'utf8');
-  const { commands, globalOptions, overridesFromEnv, exitCodes } = await loadSources(root, [
-    `export { commands } from './src/cli/commands.ts';`,
-    `export { globalOptions } from './src/cli/parsing/parse.ts';`,
-    `export { overridesFromEnv } from './src/config/overrides.ts';`,
-    `export { exitCodes } from './common/support/src/errors.ts';`,
-  ]);
+  const load = (file) => import(pathToFileURL(join(root, file)).href);
+  const { commands } = await load('src/cli/commands.ts');
+  const { globalOptions } = await load('src/cli/parsing/parse.ts');
+  const { overridesFromEnv } = await load('src/config/overrides.ts');
+  const { exitCodes } = await load('common/support/src/errors.ts');
   const action = parse(await read('action.yml'));
   const { exports, bin } = JSON.parse(await read('package.json'));
   // Every variable seems to be set, so all that are read are found.
@@ -96,7 +95,7 @@ function exportedNames(root) {
   const api = new API({ cwd: root });
   try {
     const config = join(root, 'tsconfig.types.json');
-    const { program, checker } = api.updateSnapshot({ openProjects: [config] }).getProject(config);
+    const { program, checker } = api.createSnapshot({ openProjects: [config] }).getConfiguredProject(config);
     const entry = checker.getSymbolAtLocation(program.getSourceFile(join(root, 'src/fixture/index.ts')));
     const exported = checker.getExportsOfModule(entry).map((symbol) => {
       const original = symbol.flags & SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol;

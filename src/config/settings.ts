@@ -13,8 +13,7 @@ type SimpleKind =
 
 /** Kinds that only a file can have. The schema of a `structure` is in schema.ts. */
 type FileKind =
-  | { kind: 'texts'; pattern?: RegExp; rule?: string }
-  | { kind: 'address' | 'addresses' | 'subnet' | 'structure' };
+  { kind: 'texts'; pattern?: RegExp; rule?: string } | { kind: 'address' | 'addresses' | 'subnet' | 'structure' };
 
 export type SettingKind = SimpleKind | FileKind;
 

@@ -7,7 +7,7 @@
 # Everybody who reaches these ports can run commands in the container.
 # It is healthy when Marathon leads, and its log says then `ready: MARATHON_URL=…`. SIGTERM shuts it down gracefully.
 # Each start creates an empty cluster, also after `docker kill`.
-ARG BASE=node:22-slim
+ARG BASE=node:26-slim
 FROM ${BASE}
 COPY package.json LICENSE /opt/devcluster/
 COPY bin /opt/devcluster/bin

@@ -51,7 +51,7 @@ async function program(component) {
     process.on('SIGUSR2', () => delay.disable() ? process.stdout.write(String(delay.max / 1e6)) : delay.enable());
     process.once('SIGTERM', () => process.exit());`;
   const stdin = { contents, resolveDir: root, loader: 'ts' };
-  await build({ stdin, bundle: true, platform: 'node', format: 'esm', target: 'node20', outfile });
+  await build({ stdin, bundle: true, platform: 'node', format: 'esm', target: 'node26', outfile });
   return outfile;
 }
 

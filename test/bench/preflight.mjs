@@ -1,17 +1,14 @@
 // npm run bench preflight: the time of the preflight check for growing numbers of apps, each with several findings.
 // Beside it stands the time in which the embedded Marathon's code validates the same definitions.
-import { fileURLToPath } from 'node:url';
-import { loadSources } from '../../scripts/load-sources.mjs';
+
+import { applyDefaults } from '../../src/config/defaults.ts';
+import { formatFindings } from '../../src/features/preflight/findings.ts';
+import { runPreflight } from '../../src/features/preflight/internal/checks.ts';
+import { listPrerequisites } from '../../src/features/preflight/prerequisites.ts';
+import { parseDefinitions } from '../../src/features/preflight/workloads.ts';
 import { median } from './measure.mjs';
 
-const sources = await loadSources(fileURLToPath(new URL('../..', import.meta.url)), [
-  `export { runPreflight } from './src/features/preflight/internal/checks.ts';`,
-  `export { formatFindings } from './src/features/preflight/findings.ts';`,
-  `export { listPrerequisites } from './src/features/preflight/prerequisites.ts';`,
-  `export { parseDefinitions } from './src/features/preflight/workloads.ts';`,
-  `export { applyDefaults } from './src/config/defaults.ts';`,
-]);
-const cluster = { config: sources.applyDefaults({}, 'bench') };
+const cluster = { config: applyDefaults({}, 'bench') };
 
 const createApp = (i) => ({
   id: `/team-${i % 20}/app-${i}`,
@@ -46,12 +43,10 @@ for (const count of [500, 1000, 2000]) {
   const definitions = [
     { source: 'apps.json', apps: Array.from({ length: count }, (_, i) => createApp(i)), groups: [] },
   ];
-  const validation = measure(() => sources.parseDefinitions(definitions));
+  const validation = measure(() => parseDefinitions(definitions));
   const check = measure(() => {
-    const { workloads } = sources.parseDefinitions(definitions);
-    sources.formatFindings(
-      sources.runPreflight({ workloads, peers: [], cluster, missing: sources.listPrerequisites(workloads) }),
-    );
+    const { workloads } = parseDefinitions(definitions);
+    formatFindings(runPreflight({ workloads, peers: [], cluster, missing: listPrerequisites(workloads) }));
   });
   console.log(`${count} apps: ${check} ms, ${(check / validation).toFixed(1)} times their validation`);
 }

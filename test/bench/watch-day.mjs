@@ -109,7 +109,7 @@ async function createProject(folder, save) {
 async function waitForDeployments(lines) {
   const timer = setTimeout(() => lines.throw(new Error('a save was not deployed within two minutes')), 120_000);
   try {
-    for (let count = 0; count < apps.length; ) {
+    for (let count = 0; count < apps.length;) {
       const { value, done } = await lines.next();
       if (done) throw new Error('deploy --watch has ended');
       if (JSON.parse(value[0]).deployment) count++;

@@ -1,6 +1,6 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { isWhole, type Known, type Step, small, step, volume, write, writing } from './known.ts';
 import { noteRemoved } from './trash.ts';
 import type { User } from './user.ts';

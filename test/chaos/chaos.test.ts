@@ -1,5 +1,5 @@
 /** @module-tag release */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'vitest';
 import { skipped } from '../support/skipped.ts';
 import { goingThrough, laptopConditions } from './conditions.ts';
@@ -26,8 +26,13 @@ async function playAtRandom(machine: Machine, seed: number, choice: fc.Arbitrary
   // Damage to what the nodes have stored only shows when they start again.
   const last = seconds > 0 ? [repairBy('restart')] : [];
   const commands = fc.commands(choice, { maxCommands, size: 'max' });
-  const day = fc.asyncProperty(commands, (all) => playDay(machine, [...all, ...last]));
-  await fc.assert(day, { seed, numRuns: 1, unbiased: true, skipAllAfterTimeLimit: shrinkMs });
+  const endOfShrinking = performance.now() + shrinkMs;
+  const day = fc.property(commands, (all) => {
+    // Later days are skipped, since an interrupted day would count as passed, and leave its cluster running.
+    fc.pre(performance.now() < endOfShrinking);
+    return playDay(machine, [...all, ...last]);
+  });
+  await fc.assert(day, { seed, numRuns: 1, plugins: [fc.unbiased()] });
 }
 
 const title = 'whatever a user does, and whichever node is lost meanwhile, the cluster has all that it was given';

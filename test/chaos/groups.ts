@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { idle, isUp, type Known, most, type Step, small, step, write } from './known.ts';
 import { seesEverything } from './sights.ts';
 import type { User } from './user.ts';

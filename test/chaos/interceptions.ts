@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { interceptForIde, signalAndWait } from '../support/interception.ts';
 import { isWhole, type Known, type Step, step } from './known.ts';
 import { bringAway } from './nodes.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { isWhole, type Known, type Step, step } from './known.ts';
 import type { User } from './user.ts';
 

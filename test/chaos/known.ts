@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type fc from 'fast-check';
+import type * as fc from 'fast-check';
 import type { User } from './user.ts';
 
 /** An app or a pod, as the user was last told. */

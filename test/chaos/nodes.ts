@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { sleep } from '#support/async/retry';
 import { deploy, kinds } from './apps.ts';
 import { deployGroup } from './groups.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { idle, isUp, isWhole, type Known, most, type Step, small, step, write, writing } from './known.ts';
 import { noteRemoved } from './trash.ts';
 import type { User } from './user.ts';

@@ -1,7 +1,7 @@
 import { execFileSync, execSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect } from 'vitest';
 import type { AppJson } from '#protocols/marathon/types';
 import { deadlineMs, deadlineSeconds } from '../support/deadline.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { deploying, removing, restarting, scaling } from './apps.ts';
 import { addingEntry, removingEntry } from './catalog.ts';
 import { correctingGroup, deployingGroup, removingGroup, rollBackGroup } from './groups.ts';

@@ -105,7 +105,7 @@ async function createCheckout(files: Files): Promise<{ workspace: DockerWorkspac
   const baseImage = await nodeImage(workspace);
   await makePostgresImage(testEngine);
   copyStackExample(checkout, workspace.cluster, baseImage);
-  const adapt = (text: string) => text.replace('node:22-alpine', baseImage).replace('120_000', `${deadlineMs}`);
+  const adapt = (text: string) => text.replace('node:26-alpine', baseImage).replace('120_000', `${deadlineMs}`);
   const limits = { testTimeout: deadlineMs, hookTimeout: deadlineMs };
   await writeFiles(checkout, {
     ...Object.fromEntries(Object.entries(files).map(([name, text]) => [name, adapt(text)])),

@@ -25,7 +25,7 @@ it.skipIf(none)("runs a repository's own source as its README says, and the new 
     writeFile(join(folder, file), (await readFile(join(folder, file), 'utf8')).replace(before, after));
   // The nodes' image has Node.js too, and needs no registry.
   const base = await nodeImage(workspace);
-  for (const service of ['web', 'quotes']) await edit(`${service}/Dockerfile`, 'node:22-alpine', base);
+  for (const service of ['web', 'quotes']) await edit(`${service}/Dockerfile`, 'node:26-alpine', base);
   const git = (...args: string[]) =>
     execFileSync('git', ['-C', folder, '-c', 'user.name=t', '-c', 'user.email=t@localhost', ...args]).toString();
   git('init', '--quiet');

@@ -30,7 +30,7 @@ async function copyExample(columns: number) {
   const edit = (file: string, before: string, after: string) =>
     writeFileSync(join(cwd, file), readFileSync(join(cwd, file), 'utf8').replace(before, after));
   const base = await nodeImage(workspace);
-  for (const service of ['web', 'quotes']) edit(`${service}/Dockerfile`, 'node:22-alpine', base);
+  for (const service of ['web', 'quotes']) edit(`${service}/Dockerfile`, 'node:26-alpine', base);
   execFileSync('sh', ['-c', 'git init -q && git add . && git -c user.name=t -c user.email=t@localhost commit -qm a'], {
     cwd,
   });

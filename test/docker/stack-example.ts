@@ -12,14 +12,14 @@ export const driver = join(root, 'test/runners/node_modules/postgres');
 /** The command that runs the example's test in Python, if this machine has one. */
 export const pytest = ['pytest', 'pytest-3'].find((program) => spawnSync(program, ['--version']).status === 0);
 
-/** @param baseImage takes the place of `node:22-alpine` */
+/** @param baseImage takes the place of `node:26-alpine` */
 export function copyStackExample(folder: string, cluster: string, baseImage: string): void {
   const context = `${cluster}-web`;
   const edit = (file: string, from: string, to: string) =>
     writeFileSync(join(folder, file), readFileSync(join(folder, file), 'utf8').replace(from, to));
   cpSync(join(root, 'examples/stack'), folder, { recursive: true, filter: (path) => !path.endsWith('node_modules') });
   cpSync(driver, join(folder, 'web/node_modules/postgres'), { recursive: true });
-  edit('web/Dockerfile', 'node:22-alpine', baseImage);
+  edit('web/Dockerfile', 'node:26-alpine', baseImage);
   edit('web/Dockerfile', 'RUN npm install', 'COPY node_modules node_modules');
   edit('devcluster.yml', '{database: notes}', `{database: notes, version: ${standInVersion}}`);
   // The image is named after its context, by which it is removed in the end.

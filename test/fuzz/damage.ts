@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 /** Ways in which bytes go wrong: cut, a number of four bytes replaced, a bit flipped, a piece of others put in. */
 type Damage =

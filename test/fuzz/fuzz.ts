@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { test } from 'vitest';
 import { deadlineMs } from '../support/deadline.ts';
 
@@ -24,14 +24,17 @@ export interface Fuzzing<T> {
  */
 export function fuzz<T>(protocol: Protocol, what: string, { values, runs, check, checkFinalState }: Fuzzing<T>): void {
   const seed = Number(chosenSeed ?? process.env.DEVCLUSTER_TEST_SEED ?? 1);
-  const limits = seconds === undefined ? { numRuns: runs } : { numRuns: 1e9, interruptAfterTimeLimit: +seconds * 1000 };
+  const limits =
+    seconds === undefined
+      ? { numRuns: runs }
+      : { numRuns: 1e9, plugins: [fc.interruptAfterTimeLimit(+seconds * 1000)] };
   const timeout = Number(seconds ?? 0) * 1000 + deadlineMs;
   test(
     what,
     async () => {
       try {
         await fc.assert(
-          fc.asyncProperty(values, async (value) => check(value)),
+          fc.property(values, async (value) => check(value)),
           { seed, ...limits },
         );
         await checkFinalState?.();

@@ -1,5 +1,5 @@
 /** Values of every record of the ZooKeeper protocol, made from the records' own descriptions. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Codec, Shape } from '#protocols/zookeeper/codec';
 import { Stat } from '#protocols/zookeeper/records';
 import { unicodeText } from '../support/unicode-text.ts';

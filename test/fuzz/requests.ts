@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { opCodes } from '#protocols/zookeeper/constants';
 import { encodeRequest, type OperationName, operations } from '#protocols/zookeeper/records';
 import { damaged } from './damage.ts';

@@ -2,7 +2,7 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { eventually } from '../support/eventually.ts';
 import { findLeaks, type Secret, secretsOfAllForms } from '../support/secret-values.ts';
@@ -10,7 +10,7 @@ import type { Shell } from './shell.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
 
 const seed = Number(process.env.DEVCLUSTER_TEST_SEED ?? 1);
-const [stored, fromShell, changed] = fc.sample(secretsOfAllForms, { seed, numRuns: 3, unbiased: true }) as [
+const [stored, fromShell, changed] = (await fc.sample(fc.noBias(secretsOfAllForms), { seed, numRuns: 3 })) as [
   Secret[],
   Secret[],
   Secret[],

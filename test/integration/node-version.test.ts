@@ -12,13 +12,13 @@ import { bin } from './workspace.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const require = createRequire(import.meta.url);
-const message = /devcluster needs Node\.js 20\.17 .*, but this is 18\.20\.8 \(.*node\)/;
+const message = /devcluster needs Node\.js 26\.15 or newer, but this is 20\.20\.2 \(.*node\)/;
 
 let folder: string;
 let env: NodeJS.ProcessEnv;
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'node-version-'));
-  env = { XDG_STATE_HOME: folder, ...(await pretendNode(folder, { version: '18.20.8' })) };
+  env = { XDG_STATE_HOME: folder, ...(await pretendNode(folder, { version: '20.20.2' })) };
 });
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
@@ -37,7 +37,7 @@ describe('with a Node.js that is too old', () => {
     expect(JSON.parse(stdout).error).toMatchObject({
       code: 'NODE_UNSUPPORTED',
       message: expect.stringMatching(message),
-      details: { version: '18.20.8' },
+      details: { version: '20.20.2' },
     });
   });
 
@@ -112,13 +112,13 @@ describe('what old versions read before the check', () => {
 
 it.each([
   ['9.11.2', false],
-  ['20.9.0', false],
-  ['20.17.0', true],
-  ['21.7.3', false],
-  ['22.1.0', false],
-  ['22.2.0', true],
+  ['24.24.0', false],
+  ['26.9.0', false],
+  ['26.14.9', false],
+  ['26.15.0', true],
+  ['27.0.0', true],
   ['100.0.0', true],
-])('Node.js %s is in ^20.17 || >=22.2: %s', (version, supported) => {
+])('Node.js %s is in >=26.15: %s', (version, supported) => {
   const { unsupportedNode } = require('../../bin/node-version.js');
-  expect(unsupportedNode('^20.17 || >=22.2', version) === undefined).toBe(supported);
+  expect(unsupportedNode('>=26.15', version) === undefined).toBe(supported);
 });

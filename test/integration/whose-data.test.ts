@@ -3,7 +3,7 @@
 // silence. DEVCLUSTER_TEST_SEED draws other layouts and commands.
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect } from 'vitest';
 import { valueOr } from '#support/errors';
 import { commitAndAddWorktrees, noGit, runGit } from '../support/worktrees.ts';
@@ -58,11 +58,11 @@ const [shared, separate, overridden] = [
 ];
 const seed = Number(process.env.DEVCLUSTER_TEST_SEED ?? 1);
 // Each of the three kinds of worktrees gets another of these settings.
-const [worktreeSettings] = fc.sample(fc.shuffledSubarray([shared, separate, overridden], { minLength: 3 }), {
+const [worktreeSettings] = await fc.sample(fc.shuffledSubarray([shared, separate, overridden], { minLength: 3 }), {
   numRuns: 1,
   seed,
 });
-const draws = fc.sample(fc.record({ isSeparate: fc.boolean(), hasVariable: fc.boolean(), steps }), {
+const draws = await fc.sample(fc.record({ isSeparate: fc.boolean(), hasVariable: fc.boolean(), steps }), {
   numRuns: 5,
   seed,
 });

@@ -2,7 +2,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { execa } from 'execa';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { toYaml } from '#support/text/yaml-writer';
 import { toKubernetesName } from '../../src/features/kubernetes/names.ts';
@@ -177,7 +177,7 @@ it('manifests of 7d0d0a0 are updated as the manual says, and keep their data', a
 });
 
 it('kubectl reads any string as it was written', async () => {
-  const texts = fc.sample(anyText, 2000);
+  const texts = await fc.sample(anyText, { numRuns: 2000 });
   const document = {
     apiVersion: 'test/v1',
     kind: 'Texts',

@@ -1,10 +1,10 @@
-import crypto, { type KeyPairKeyObjectResult } from 'node:crypto';
+import crypto, { type KeyObject } from 'node:crypto';
 import { syncBuiltinESMExports } from 'node:module';
 import { promisify } from 'node:util';
 import { onTestFinished } from 'vitest';
 
 const { generateKeyPair } = crypto;
-const keyPairs = new Map<string, Promise<KeyPairKeyObjectResult>>();
+const keyPairs = new Map<string, Promise<{ publicKey: KeyObject; privateKey: KeyObject }>>();
 
 /**
  * Gives the test the RSA keys that earlier tests have generated, since a new key costs more than most tests. The keys

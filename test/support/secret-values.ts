@@ -1,5 +1,5 @@
 // Generates secrets of the forms that masking has to cope with, and finds their remains in output.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 export interface Secret {
   value: string;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { unicodeText } from './unicode-text.ts';
 
 const joined = (...parts: string[]) => fc.string({ unit: fc.constantFrom(...parts), maxLength: 6 });

@@ -15,7 +15,7 @@ export const errorCodes = {
     NO_VALUE: "A secret's value is empty, or standard input has none.",
     NO_COMMAND: 'There is no command to run in the node or task.',
     COMMAND_NOT_STARTED: "The program that you asked to run doesn't exist or can't be executed.",
-    NODE_UNSUPPORTED: 'This version of Node.js is too old for devcluster, or is known not to work.',
+    NODE_UNSUPPORTED: 'This version of Node.js is too old for devcluster.',
     NOT_BUILT: 'This clone of devcluster has no `dist` folder. Run `npm ci && npm run prepare` in it.',
     NO_BROWSER: 'The program that opens a browser is missing. Open the printed address yourself.',
   },

@@ -23,7 +23,7 @@ export function createHostCache(lookup: Lookup, clock: Clock, onChange: () => vo
     if (entry.isPending) return;
     entry.isPending = true;
     entry.lookedUpAt = clock.monotonic();
-    lookup(host)
+    void lookup(host)
       .catch(() => [])
       .then((addresses: readonly string[]) => {
         entry.isPending = false;

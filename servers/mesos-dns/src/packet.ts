@@ -106,7 +106,7 @@ export function readQuery(message: Buffer): DnsQuery | { rcode: number } | undef
  */
 function readQuestion(message: Buffer): { labels: string[]; end: number } | undefined {
   const labels: string[] = [];
-  for (let at = 12; at < message.length; ) {
+  for (let at = 12; at < message.length;) {
     const length = message[at]!;
     if (length > 63) return undefined;
     // The name ends with a zero byte. Two bytes for the type and two for the class follow.
@@ -153,7 +153,7 @@ export function encodeDnsResponse(
   if (withoutAdditionals.length < maxBytes) return withoutAdditionals;
   // A binary search finds the most answers that fit.
   let fittingCount = 0;
-  for (let excessiveCount = response.answers.length; excessiveCount - fittingCount > 1; ) {
+  for (let excessiveCount = response.answers.length; excessiveCount - fittingCount > 1;) {
     const middle = (fittingCount + excessiveCount) >> 1;
     if (writeTruncated(middle).length < maxBytes) fittingCount = middle;
     else excessiveCount = middle;

@@ -79,7 +79,7 @@ export function analyzeStartup({ imagesMs, firstStartMs, readyMs, services }: St
   let chainStartMs = readyMs;
   let current = sortByReadyTime(services).at(-1);
   const lastReadyMs = current?.readyMs ?? readyMs;
-  for (let cutoffMs = lastReadyMs; current; ) {
+  for (let cutoffMs = lastReadyMs; current;) {
     const ownTimeStart = findOwnTimeStart(current, cutoffMs);
     const knownMs = Math.min(Math.max(current.notReadyMs ?? ownTimeStart.ms, ownTimeStart.ms), cutoffMs);
     chain.unshift({ id: current.id, ownMs: knownMs - ownTimeStart.ms, noticedMs: cutoffMs - knownMs });

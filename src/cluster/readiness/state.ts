@@ -47,8 +47,7 @@ export interface ReadinessFailure {
 export type Leaders = Partial<Record<Component, string>>;
 
 export type ReadinessResult =
-  | { ready: true; leaders: Leaders; checks: readonly ServiceCheck[] }
-  | { ready: false; failure: ReadinessFailure };
+  { ready: true; leaders: Leaders; checks: readonly ServiceCheck[] } | { ready: false; failure: ReadinessFailure };
 
 /** The state of a wait for services. */
 export interface ReadinessWait {

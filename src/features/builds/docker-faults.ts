@@ -3,8 +3,7 @@
 
 /** A fault of the machine, its network or the registry. */
 export type DockerFault =
-  | { type: 'unreachable' | 'unknown-host'; registry: string }
-  | { type: keyof typeof otherFaults };
+  { type: 'unreachable' | 'unknown-host'; registry: string } | { type: keyof typeof otherFaults };
 
 /** Matches the errors of Go's network packages, which Docker, containerd and BuildKit quote. */
 const networkError =

@@ -7,7 +7,7 @@ import { isInCi } from '#support/processes/variables';
 
 const installHint = 'Install it, or name an image that is there in the definition, without {{image}} and `build`.';
 const installInJobHint =
-  'Install it in an earlier step of the CI job. In the image node:22-trixie, run `apt-get update && apt-get install -y docker-cli docker-buildx`. docs/testing/ci.md leads to whole workflows.';
+  'Install it in an earlier step of the CI job. In the image node:26-trixie, run `apt-get update && apt-get install -y docker-cli docker-buildx`. docs/testing/ci.md leads to whole workflows.';
 
 export interface ProgramOptions {
   /** Called with each line of the program's output. */

@@ -79,7 +79,7 @@ async function addContent(hash: Hash, path: string, stats: Stats | undefined, bu
     if (stats?.isSymbolicLink()) return hash.update(readlinkSync(path));
     if (!stats?.isFile()) return hash;
     file = openSync(path, 'r');
-    for (let bytesLeft = stats.size; bytesLeft > 0; ) {
+    for (let bytesLeft = stats.size; bytesLeft > 0;) {
       const length = readSync(file, buffer);
       hash.update(buffer.subarray(0, length));
       bytesLeft = length === 0 ? 0 : bytesLeft - length;

@@ -25,10 +25,7 @@ export interface Upgrade {
 
 /** The reason why Marathon may keep a task of the new version, and stop a healthy old one. */
 export type HealthyTaskRisk =
-  | 'newVersionUnchecked'
-  | 'newPodsCounted'
-  | 'waitingInstancesCounted'
-  | 'waitingInstancesKept';
+  'newVersionUnchecked' | 'newPodsCounted' | 'waitingInstancesCounted' | 'waitingInstancesKept';
 
 /** The event that may stop the tasks: this change, or the rollback that may follow it. */
 export type RiskOccasion = 'change' | 'rollback' | 'scaling';

@@ -27,7 +27,7 @@ const listAdvice = () => ({
   user: "The app's user can't pass the folders above its sandbox, which are only root's, so absolute paths fail there. Copy what it needs: `d=$(mktemp -d) && cp -R . $d && cd $d && …`.",
   process: 'Tasks start in an empty folder; `cd {{folder}} && …` runs a command beside its definition.',
   docker: adaptCommands(
-    'Nodes in Docker have none of your files and few programs. Give the app an image and your folder: `"container": { "type": "DOCKER", "docker": { "image": "node:20", "parameters": [{ "key": "init", "value": "true" }] }, "volumes": [{ "hostPath": "{{folder}}", "containerPath": "/app", "mode": "RW" }] }`, with a command that begins with `cd /app && …`. Or build an image with your files, which {{image}} does, or set `runtime: process` in devcluster.yml, which gives a new cluster this machine\'s programs and network.',
+    'Nodes in Docker have none of your files and few programs. Give the app an image and your folder: `"container": { "type": "DOCKER", "docker": { "image": "node:26", "parameters": [{ "key": "init", "value": "true" }] }, "volumes": [{ "hostPath": "{{folder}}", "containerPath": "/app", "mode": "RW" }] }`, with a command that begins with `cd /app && …`. Or build an image with your files, which {{image}} does, or set `runtime: process` in devcluster.yml, which gives a new cluster this machine\'s programs and network.',
   ),
 });
 

@@ -70,7 +70,7 @@ async function endEachHost(
   nodePaths: NodePaths,
   end: (host: HostRecord, state: 'running' | 'paused') => Promise<void>,
 ): Promise<HostRecord | undefined> {
-  for (let last: HostRecord | undefined; ; ) {
+  for (let last: HostRecord | undefined; ;) {
     const { state, record } = await findHost(nodePaths);
     if ((state !== 'running' && state !== 'paused') || record.pid === last?.pid) return last;
     await end(record, state);

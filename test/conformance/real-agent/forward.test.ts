@@ -80,7 +80,7 @@ describe.skipIf(skipped(ways.length > 0, 'tests of forwarded ports', 'neither pe
       const task = await listening(
         createServer({ allowHalfOpen: true }, (socket) => {
           const chunks: Buffer[] = [];
-          socket.on('data', (chunk) => chunks.push(chunk));
+          socket.on('data', (chunk: Buffer) => chunks.push(chunk));
           socket.on('end', () => socket.end(Buffer.concat([Buffer.from('got '), ...chunks])));
         }),
       );
@@ -91,7 +91,7 @@ describe.skipIf(skipped(ways.length > 0, 'tests of forwarded ports', 'neither pe
         .poll(async () => {
           const socket = connect({ port, host: '127.0.0.1', allowHalfOpen: true });
           const chunks: Buffer[] = [];
-          socket.on('data', (chunk) => chunks.push(chunk));
+          socket.on('data', (chunk: Buffer) => chunks.push(chunk));
           socket.end(text);
           await once(socket, 'close').catch(() => {});
           return Buffer.concat(chunks).toString().replace(text, 'all');

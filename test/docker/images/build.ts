@@ -76,7 +76,7 @@ async function bundle(): Promise<string> {
     bundle: true,
     write: false,
     platform: 'node',
-    target: 'node20.17',
+    target: 'node26',
     format: 'cjs',
     minifySyntax: true,
     plugins: [replaceLenientExports(fileURLToPath(new URL('../../..', import.meta.url)))],

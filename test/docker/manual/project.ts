@@ -90,7 +90,7 @@ export async function createProject(): Promise<Project> {
 
   const useStandIns = (text: string): string =>
     text
-      .replaceAll('node:22-alpine', baseImage)
+      .replaceAll('node:26-alpine', baseImage)
       .replace(/^RUN npm install\n/m, '')
       .replace('sudo -u nobody', 'setpriv --reuid=nobody')
       .replace('{database: notes}', `{database: notes, version: ${standInVersion}}`)

@@ -20,7 +20,7 @@ export async function bundle(name: 'main' | 'driver', folder: string): Promise<s
     external: ['execa'],
     bundle: true,
     platform: 'node',
-    target: 'node20.17',
+    target: 'node26',
     format: 'esm',
     logLevel: 'error',
   });

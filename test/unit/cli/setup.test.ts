@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { describeStatusChanges } from '../../../src/cli/status/changes.ts';
 import { formatList, formatTable } from '../../../src/cli/terminal/table.ts';
@@ -27,10 +27,10 @@ describe('the file that init writes', () => {
     expect(formatInitFile(answers)).toMatch(/^# strict: false # /m);
   });
 
-  it('names the cluster after the folder, whatever that is called', () => {
+  it('names the cluster after the folder, whatever that is called', async () => {
     expect(toClusterName('My Shop_2')).toBe('my-shop-2');
     expect(toClusterName('2016')).toBe('dev');
-    fc.assert(
+    await fc.assert(
       fc.property(unicodeText(), (folder) => {
         expect(toClusterName(folder)).toMatch(clusterNamePattern);
       }),

@@ -1,7 +1,6 @@
 /** @module-tag extended */
 import { spawnSync } from 'node:child_process';
-import { cp, mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
-import { createRequire } from 'node:module';
+import { cp, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -101,31 +100,16 @@ it("asks Yarn to unpack the package, since a node's program can't start from a z
 });
 
 it('refuses to build with a Node.js that is too old', async () => {
-  const { status, stderr } = run('prepare.mjs', [], await pretendNode(folder, { version: '18.20.8' }));
-  expect(status).toBe(3);
-  expect(stderr).toMatch(/^error: devcluster needs Node\.js 20\.17 .* but this is 18\.20\.8 .*\nhint: .*\n$/);
-});
-
-it.each(['20.17.0', '22.11.0'])('says which Node.js a build needs if Vite fails to load under %s', async (version) => {
-  await writeFile(join(folder, 'npm'), `#!/bin/sh\nexec "${process.execPath}" scripts/build.mjs\n`, { mode: 0o755 });
-  await cp(join(root, 'scripts/build.mjs'), join(folder, 'scripts/build.mjs'));
-  await mkdir(join(folder, 'node_modules'));
-  await symlink(join(root, 'node_modules/esbuild'), join(folder, 'node_modules/esbuild'));
-  const env = { PATH: folder, ...(await pretendNode(folder, { version })) };
-  const sentence = `Building devcluster needs Node.js 20.19 or a later 20.x, or 22.12 or newer, but this is ${version}`;
-  const { status, stderr } = run('prepare.mjs', [], env);
-  expect(status).toBe(3);
-  expect(stderr).toMatch(new RegExp(`^error: ${sentence} .*\nhint: .*\n$`));
+  const env = await pretendNode(folder, { version: '20.20.2' });
+  const error = /^error: devcluster needs Node\.js 26\.15 or newer, but this is 20\.20\.2 .*\nhint: .*\n$/;
+  expect(run('prepare.mjs', [], env)).toMatchObject({ status: 3, stderr: expect.stringMatching(error) });
   expect(run('prepare.mjs', [], { ...env, npm_command: 'exec' }).status, 'under npx').toBe(0);
-  expect(run('../bin/devcluster.js', ['up'], env).stderr).toContain(`hint: ${sentence}`);
+  expect(run('../bin/devcluster.js', ['up'], env).stderr).toMatch(error);
 });
 
-it('names the versions of Node.js that Vite needs, in the build and in README', async () => {
-  const require = createRequire(import.meta.url);
-  const needed: string = require('vite/package.json').engines.node.replace(/\.0\b/g, '');
-  expect(require('../../../bin/node-version.js').buildVersions).toBe(needed);
-  const [older, newer] = needed.match(/\d+\.\d+/g)!;
-  expect(await readFile(join(root, 'README.md'), 'utf8')).toContain(`Node.js ${older}+ or ${newer}+`);
+it.each(['README.md', 'docs/start/installing.md'])('names the required version of Node.js in %s', async (page) => {
+  const { engines } = JSON.parse(await readFile(join(root, 'package.json'), 'utf8'));
+  expect(await readFile(join(root, page), 'utf8')).toContain(`Node.js ${engines.node.replace('>=', '')} or newer`);
 });
 
 it('leaves out the script that npm would warn about at each installation, while it is packed', async () => {

@@ -141,8 +141,7 @@ export interface Crash {
  * - `stopped`: it was stopped on request.
  */
 export type ServiceState =
-  | { state: 'starting' | 'running' | 'ready' | 'stopped' }
-  | { state: 'waiting'; code: number; reason: string };
+  { state: 'starting' | 'running' | 'ready' | 'stopped' } | { state: 'waiting'; code: number; reason: string };
 
 export type ServiceStatus = ServiceState & {
   component: Component;

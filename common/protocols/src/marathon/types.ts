@@ -160,8 +160,7 @@ export interface UpgradeStrategy {
 }
 
 export type UnreachableStrategy =
-  | 'disabled'
-  | { readonly inactiveAfterSeconds: number; readonly expungeAfterSeconds: number };
+  'disabled' | { readonly inactiveAfterSeconds: number; readonly expungeAfterSeconds: number };
 
 export type KillSelection = Choice<'killSelection'>;
 
@@ -236,14 +235,7 @@ export interface AppDefinition extends CommonDefinition {
 }
 
 type OmittedWhenEmpty =
-  | 'args'
-  | 'constraints'
-  | 'dependencies'
-  | 'env'
-  | 'fetch'
-  | 'healthChecks'
-  | 'readinessChecks'
-  | 'secrets';
+  'args' | 'constraints' | 'dependencies' | 'env' | 'fetch' | 'healthChecks' | 'readinessChecks' | 'secrets';
 
 /** An application in the API's format. */
 export type AppJson = Omit<AppDefinition, OmittedWhenEmpty> & Partial<Pick<AppDefinition, OmittedWhenEmpty>>;

@@ -7,8 +7,7 @@ import type { TaskInfo } from './types.ts';
  * With `isExclusive`, tasks never ask the machine's nameservers, which would resolve the names of `network.blocked`.
  */
 export type TaskNameResolution =
-  | { nameservers: readonly string[]; fallbackHosts?: string | undefined; isExclusive?: boolean }
-  | { hostsFile: string };
+  { nameservers: readonly string[]; fallbackHosts?: string | undefined; isExclusive?: boolean } | { hostsFile: string };
 
 export function readTaskNameResolution(env: Readonly<Record<string, string>>): TaskNameResolution | undefined {
   const { hostsFile, nameservers, fallbackHosts, blockedNames } = readServerSettings(env);

@@ -20,7 +20,7 @@ export function runToCompletion<T>(work: Interruptible<T>): T {
  */
 export async function runInTimeSlices<T>(work: Interruptible<T>): Promise<T> {
   let sliceStart = performance.now();
-  for (let hasYielded = false; ; ) {
+  for (let hasYielded = false; ;) {
     const step = work.next();
     const isSliceOver = performance.now() - sliceStart >= timeSliceMs;
     if (isSliceOver || (step.done && hasYielded)) {

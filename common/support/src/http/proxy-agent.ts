@@ -32,13 +32,14 @@ export function createProxyAgent(target: URL, { url, login }: ProxyServer, optio
   // A request can't be cancelled while it waits for the library's socket, so the socket gets a signal of its own.
   const connecting = new AbortController();
   const agentOptions = { headers, ca, lookup, signal: connecting.signal };
-  const agent =
-    target.protocol === 'https:' ? new HttpsProxyAgent(url, agentOptions) : createHttpAgent(target, url, agentOptions);
+  const isTunnel = target.protocol === 'https:';
+  const agent = isTunnel ? new HttpsProxyAgent(url, agentOptions) : new HttpProxyAgent(url, agentOptions);
   agent.protocol = target.protocol;
-  // The library would pass the proxy's refusal on as if the server had responded.
-  agent.on('proxyConnect', ({ statusCode, statusText }: { statusCode: number; statusText: string }) => {
-    if (statusCode !== 200) connecting.abort(createUnsentError(`the proxy answers ${statusCode} ${statusText}`));
-  });
+  // The library would pass the proxy's refusal of a tunnel on as if the server had responded.
+  if (isTunnel)
+    agent.on('proxyConnect', ({ statusCode, statusText }: { statusCode: number; statusText: string }) => {
+      if (statusCode !== 200) connecting.abort(createUnsentError(`the proxy answers ${statusCode} ${statusText}`));
+    });
   const connect = agent.connect.bind(agent);
   // For an IP address, the library would compare the certificate with the proxy's name instead.
   const identity = {
@@ -71,15 +72,4 @@ function createUnsentError(message: string, cause?: Error): Error {
 function createTimeoutError(timeoutMs: number): Error {
   const cause = Object.assign(new Error('the connection has timed out'), { code: 'ETIMEDOUT' });
   return createUnsentError(`no answer from the proxy in ${formatSeconds(timeoutMs)}`, cause);
-}
-
-/** The library would take the start of a path such as `//a/b` for a host, so it gets the whole URL. */
-function createHttpAgent(target: URL, proxy: URL, options: ConstructorParameters<typeof HttpProxyAgent<string>>[1]) {
-  const agent = new HttpProxyAgent<string>(proxy, options);
-  const setRequestProps = agent.setRequestProps.bind(agent);
-  agent.setRequestProps = (request, connectOptions) => {
-    request.path = target.origin + target.pathname + target.search;
-    setRequestProps(request, connectOptions);
-  };
-  return agent;
 }

@@ -31,7 +31,7 @@ export function findSockets(text: string, keys: ReadonlySet<string>): Map<string
   const owners = new Map<string, SocketOwner>();
   // All keys for one table have the same length.
   const [sampleKey = ''] = keys;
-  for (let start = text.indexOf('\n') + 1; start < text.length; ) {
+  for (let start = text.indexOf('\n') + 1; start < text.length;) {
     const colon = text.indexOf(': ', start);
     if (colon < 0) break;
     const key = text.slice(colon + 2, colon + 2 + sampleKey.length);

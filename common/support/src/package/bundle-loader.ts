@@ -23,9 +23,8 @@ const cachedData = isWritingCache ? undefined : valueOr(() => readFileSync(locat
 const source = readFileSync(bundle, 'latin1');
 // The cache keeps this name, which stack traces show: it must not be that of a folder where the cache was made.
 const script = new Script(nodeModule.wrap(source), { filename: bundleFile, ...(cachedData ? { cachedData } : {}) });
-if (!isWritingCache && script.cachedDataRejected !== false)
-  // Newer versions of Node.js can cache further modules by themselves.
-  (nodeModule as { enableCompileCache?: () => void }).enableCompileCache?.();
+// Node.js can cache further modules by itself.
+if (!isWritingCache && script.cachedDataRejected !== false) nodeModule.enableCompileCache();
 
 const main = { exports: {} as { loadAll?: () => Promise<void> } };
 script.runInThisContext()(main.exports, createRequire(bundle), main, bundle, dirname(bundle));

@@ -30,7 +30,7 @@ const longNameKeys: Readonly<Record<string, string>> = { L: 'path', K: 'linkpath
 export function createByteReader(chunks: AsyncIterator<Buffer>): ByteReader {
   let rest: Buffer = Buffer.alloc(0);
   async function* stream(length: number): AsyncGenerator<Buffer> {
-    for (let left = length; left > 0; ) {
+    for (let left = length; left > 0;) {
       if (rest.length === 0) {
         const next = await chunks.next();
         if (next.done) throw new ArchiveError('it is incomplete');
@@ -55,7 +55,7 @@ export function createByteReader(chunks: AsyncIterator<Buffer>): ByteReader {
 /** @returns undefined at the end of the archive @throws ArchiveError */
 export async function readTarEntry(reader: ByteReader): Promise<TarEntry | undefined> {
   const records = new Map<string, string>();
-  for (let extensionBytes = 0; ; ) {
+  for (let extensionBytes = 0; ;) {
     const header = decodeHeader(await reader.read(blockBytes));
     if (!header) return undefined;
     const longNameKey = longNameKeys[header.type];

@@ -121,7 +121,7 @@ function computeChecksum(block: Buffer): number {
 /** Parses the content of an extended header, whose records are `LENGTH KEY=VALUE\n`. @throws ArchiveError */
 export function decodeRecords(text: string): Map<string, string> {
   const records = new Map<string, string>();
-  for (let at = 0; at < text.length; ) {
+  for (let at = 0; at < text.length;) {
     const length = Number(/^\d{1,9}(?= )/.exec(text.slice(at, at + 10))?.[0]);
     const [record, key, value] = /^\d+ ([^=]+)=(.*)\n$/s.exec(text.slice(at, at + length)) ?? [];
     if (record?.length !== length) throw new ArchiveError('it has an invalid extended header');

@@ -1,6 +1,6 @@
 /** Marathon's API: any body is either accepted or refused, and what was accepted still exists after a restart. */
 import { readdirSync, readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect } from 'vitest';
 import type { AppInfo } from '#protocols/marathon/types';
 import { fuzz } from '#test/fuzz/fuzz';

@@ -117,7 +117,7 @@ export function lead(state: Partial<LoadedState> = {}, flags: Record<string, str
     ...leader,
     /** Advances the clock; what is due runs at its own time, and everything is stored at once. */
     pass(ms: number) {
-      for (const end = time + ms; ; ) {
+      for (const end = time + ms; ;) {
         const at = marathon.timers[0]?.at ?? Number.POSITIVE_INFINITY;
         time = Math.max(time, Math.min(at, end));
         if (at > end) return;

@@ -1,7 +1,7 @@
 /** DNS messages: answered, or passed over in silence; an answer is a message that others can read. */
 import { readFileSync } from 'node:fs';
 import dnsPacket from 'dns-packet';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect } from 'vitest';
 import { damaged } from '#test/fuzz/damage';
 import { fuzz } from '#test/fuzz/fuzz';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { defaults } from '../../src/config.ts';
 import { type GeneratorDependencies, generateRecords } from '../../src/generator.ts';
@@ -213,7 +213,7 @@ describe('records of tasks', () => {
 });
 
 describe('invalid states', { tags: ['extended'] }, () => {
-  it("don't make the generator fail", () => {
+  it("don't make the generator fail", async () => {
     const text = fc.oneof(
       fc.string(),
       fc.constantFrom('TASK_RUNNING', 'x-S0', '[1-9999999999]', '[5-1]', 'a.b', '@', ''),
@@ -238,7 +238,7 @@ describe('invalid states', { tags: ['extended'] }, () => {
         fc.record({ name: text, pid: odd, hostname: odd, tasks: fc.array(task) }, { requiredKeys: [] }),
       ),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(state, odd), (json) => {
         const parsed = parseMasterState(JSON.stringify(json));
         if (parsed) generateRecords(parsed, config, nowhere);

@@ -1,5 +1,5 @@
 import dnsPacket from 'dns-packet';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Zone } from '../../src/answer.ts';
 import { defaults } from '../../src/config.ts';
@@ -140,7 +140,7 @@ describe('malformed messages', () => {
 
   it('do no harm', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.uint8Array({ maxLength: 80 }), async (bytes) => {
+      fc.property(fc.uint8Array({ maxLength: 80 }), async (bytes) => {
         await respondToQuery(Buffer.from(bytes), 'udp', options);
       }),
       { numRuns: 2000 },
@@ -150,7 +150,7 @@ describe('malformed messages', () => {
   it('derived from valid ones do no harm', async () => {
     const changes = fc.array(fc.tuple(fc.nat(query.length - 1), fc.nat(255)), { minLength: 1, maxLength: 4 });
     await fc.assert(
-      fc.asyncProperty(changes, fc.nat(query.length), async (edits, cut) => {
+      fc.property(changes, fc.nat(query.length), async (edits, cut) => {
         const bytes = Buffer.from(query);
         for (const [at, value] of edits) bytes[at] = value;
         const reply = await respondToQuery(bytes.subarray(0, cut), 'udp', options);
@@ -179,9 +179,9 @@ describe('malformed messages', () => {
 });
 
 describe('messages over TCP', () => {
-  it('are split correctly whatever the size of the chunks', () => {
+  it('are split correctly whatever the size of the chunks', async () => {
     const messages = fc.array(fc.uint8Array({ maxLength: 40 }).map((bytes) => Buffer.from(bytes)));
-    fc.assert(
+    await fc.assert(
       fc.property(messages, fc.array(fc.integer({ min: 1, max: 20 }), { minLength: 1 }), (sent, cuts) => {
         const stream = Buffer.concat(sent.map(frameMessage));
         const received: Buffer[] = [];

@@ -1,6 +1,6 @@
 /** @module-tag extended */
 /** An agent gets random requests from operators, browsers and executors: it answers, and its task keeps running. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect } from 'vitest';
 import { fuzz } from '#test/fuzz/fuzz';
 import { jsonOf, messageOf } from '#test/fuzz/json';

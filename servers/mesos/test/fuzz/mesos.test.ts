@@ -1,6 +1,6 @@
 /** @module-tag extended */
 /** A master gets random messages from frameworks and agents: it answers, and its own messages stay valid. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect } from 'vitest';
 import { agentLinkPath, agentStreamHeader } from '#protocols/mesos/agent-link';
 import { fromProtobuf, ProtobufError, toProtobuf } from '#protocols/mesos/protobuf-form';

@@ -117,7 +117,7 @@ async function findTailStart(file: FileHandle, bytes: number): Promise<number> {
 
 /** Yields the file from an offset to its current end. @returns the number of bytes */
 async function* readNewBytes(file: FileHandle, from: number): AsyncGenerator<Buffer, number> {
-  for (let count = 0; ; ) {
+  for (let count = 0; ;) {
     const { bytesRead, buffer } = await file.read(Buffer.alloc(64 << 10), 0, 64 << 10, from + count);
     if (bytesRead === 0) return count;
     count += bytesRead;

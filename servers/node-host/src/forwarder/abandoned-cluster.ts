@@ -20,7 +20,7 @@ export async function stopClusterWhenAbandoned(
   { hasTunnel, log }: { hasTunnel(): boolean; log: Logger },
 ): Promise<number> {
   const engine = createEngineConnection(job.engineSocket);
-  for (let checksWithoutTunnel = 0; ; ) {
+  for (let checksWithoutTunnel = 0; ;) {
     await sleep(checkIntervalMs);
     checksWithoutTunnel = hasTunnel() ? 0 : checksWithoutTunnel + 1;
     if (checksWithoutTunnel === 0) continue;

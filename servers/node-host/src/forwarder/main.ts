@@ -1,4 +1,5 @@
 import { Duplex } from 'node:stream';
+import type { ReadableWritablePair } from 'node:stream/web';
 import type { ForwarderSpec } from '#protocols/devcluster/port-forwarder';
 import { createLogger } from '#support/logging/logger';
 import { systemClock } from '#support/time/clock';
@@ -33,7 +34,9 @@ async function runTunnelServer(socketPath: string): Promise<void> {
   const { serveTunnel } = await import('./tunnel-server.ts');
   // Docker ends the input when its client is gone.
   process.stdin.once('end', () => process.exit());
-  await serveTunnel(Duplex.from({ readable: process.stdin, writable: process.stdout }), socketPath, systemClock);
+  // Node.js documents a pair of its own streams, but its types only name a pair of web streams.
+  const pair = { readable: process.stdin, writable: process.stdout } as unknown as ReadableWritablePair;
+  await serveTunnel(Duplex.from(pair), socketPath, systemClock);
   process.exit();
 }
 

@@ -56,7 +56,7 @@ export function createLogFile(path: string, options: { maxBytes?: number; keep?:
     pendingLines = 0;
     try {
       if (size > 0 && size + bytes.length > maxBytes) rotate();
-      for (let at = 0; at < bytes.length; ) at += writeSync(fd, bytes, at);
+      for (let at = 0; at < bytes.length;) at += writeSync(fd, bytes, at);
       size += bytes.length;
       lostLines = 0;
     } catch (error) {

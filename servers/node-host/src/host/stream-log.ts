@@ -58,7 +58,7 @@ export function createLogStream(fd: number): LogStream {
   /** Writes pending lines before the process ends, as far as the reader accepts them. */
   const flush = () => {
     try {
-      for (let bytes = Buffer.from(pendingText); bytes.length > 0; ) bytes = bytes.subarray(writeSync(fd, bytes));
+      for (let bytes = Buffer.from(pendingText); bytes.length > 0;) bytes = bytes.subarray(writeSync(fd, bytes));
     } catch {
       // The reader is gone or slow; the process ends anyway.
     }

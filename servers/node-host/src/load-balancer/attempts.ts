@@ -39,7 +39,7 @@ export async function tryInstances(
   const refusedAddresses: string[] = [];
   let reply: FailureReply | undefined;
   let deadline: number | undefined;
-  for (let repeats = 0; ; ) {
+  for (let repeats = 0; ;) {
     const latestBackend = balancer.routes.byKey.get(backend.key);
     const instance = latestBackend && selectInstance(balancer, latestBackend, refusedAddresses, cookie);
     if (!instance) {

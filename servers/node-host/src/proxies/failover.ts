@@ -94,7 +94,7 @@ async function claimPort(run: FailoverRun): Promise<void> {
 
 async function keepPort(run: FailoverRun): Promise<never> {
   const { signal } = run.scope;
-  for (let wasCutOff = false; ; ) {
+  for (let wasCutOff = false; ;) {
     // The checks are aligned to multiples of their interval, when idle nodes wake up anyway.
     await sleep(run.server ? failoverCheckMs - (run.context.clock.monotonic() % failoverCheckMs) : reclaimMs, signal);
     const isNewlyCutOff = isCutOff(run) && !wasCutOff;

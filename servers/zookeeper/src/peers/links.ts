@@ -225,7 +225,7 @@ function receive(socket: Socket, log: Logger, onMessage: (message: PeerMessage) 
   const split = createFrameSplitter((frame) => {
     if (!socket.destroyed) onMessage(decodePeerMessage(new JuteReader(frame)));
   }, limit);
-  socket.on('data', (chunk) => {
+  socket.on('data', (chunk: Buffer) => {
     try {
       split(chunk);
     } catch (error) {

@@ -214,7 +214,7 @@ describe('whatever happens', () => {
       const writer = async (name: string) => {
         let seen = 0n;
         let version = 0;
-        for (let n = 0; running; ) {
+        for (let n = 0; running;) {
           const server = servers[(n + name.charCodeAt(0)) % servers.length]!;
           const client = await openRaw(server.port, { lastZxidSeen: seen });
           if (!client.session) {

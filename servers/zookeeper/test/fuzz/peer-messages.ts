@@ -1,5 +1,5 @@
 /** Every message that ZooKeeper servers send each other. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { long } from '#test/fuzz/records';
 import { type PeerMessage, peerProtocol } from '../../src/peers/wire.ts';
 import type { RaftMessage } from '../../src/raft/messages.ts';

@@ -1,7 +1,7 @@
 /** @module-tag extended */
 /** The port between ZooKeeper servers gets random data, from unknown clients and from peers. */
 import { connect } from 'node:net';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect } from 'vitest';
 import { createLogger } from '#support/logging/logger';
 import { damaged } from '#test/fuzz/damage';

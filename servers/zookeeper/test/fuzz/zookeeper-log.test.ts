@@ -1,5 +1,5 @@
 /** The replicated log: whatever gets in, every server applies it, and all come to the same state. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect } from 'vitest';
 import { damaged } from '#test/fuzz/damage';
 import { fuzz } from '#test/fuzz/fuzz';

@@ -1,6 +1,6 @@
 /** The client port of an ensemble: whatever clients send, the servers live, agree, and remember. */
 import { connect } from 'node:net';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect } from 'vitest';
 import { encodeFrame } from '#protocols/zookeeper/framing';
 import { ConnectRequest } from '#protocols/zookeeper/records';

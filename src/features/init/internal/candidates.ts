@@ -38,9 +38,7 @@ export interface LeftOut {
 }
 
 type ParseResult =
-  | { kind: 'definition'; candidate: Candidate }
-  | { kind: 'error'; error: DevclusterError }
-  | { kind: 'other' };
+  { kind: 'definition'; candidate: Candidate } | { kind: 'error'; error: DevclusterError } | { kind: 'other' };
 
 /** Matches `app.json`, `app.yml.prod`, `app.j2` and `Marathonfile`. */
 const dataFile = /\.(json|ya?ml)([._-][^/]*)?$|\.(te?mpl|tpl|template|mustache|j2|hbs|erb|marathon)$|marathonfile$/i;

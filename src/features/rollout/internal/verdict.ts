@@ -49,9 +49,7 @@ export type FailureCode = 'DEPLOYMENT_FAILED' | 'DEPLOYMENT_TIMEOUT';
 export type Need = 'check' | 'change' | 'uptime';
 
 export type Verdict =
-  | { kind: 'done'; end: DeploymentEnd }
-  | { kind: 'failed'; code: FailureCode }
-  | { kind: 'pending'; needs: Need };
+  { kind: 'done'; end: DeploymentEnd } | { kind: 'failed'; code: FailureCode } | { kind: 'pending'; needs: Need };
 
 export function decideVerdict(goal: Goal, snapshot: WaitSnapshot): Verdict {
   const { now, events, check } = snapshot;

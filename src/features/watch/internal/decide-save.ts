@@ -47,14 +47,7 @@ export interface WatchedApp extends AppFiles {
  * - `possibleInput`: a `before` without `inputs` may read it.
  */
 type Verdict =
-  | 'definition'
-  | 'settings'
-  | 'buildFile'
-  | 'live'
-  | 'source'
-  | 'buildInput'
-  | 'possibleInput'
-  | 'unrelated';
+  'definition' | 'settings' | 'buildFile' | 'live' | 'source' | 'buildInput' | 'possibleInput' | 'unrelated';
 
 export interface AppDecision {
   /** One verdict for each saved file, in their order. */

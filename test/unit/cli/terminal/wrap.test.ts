@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formatPage } from '../../../../src/cli/terminal/page-text.ts';
 import { formatList, formatTable } from '../../../../src/cli/terminal/table.ts';
@@ -9,8 +9,8 @@ const columns = fc.integer({ min: 1, max: 100 });
 const wordsOf = (text: string) => text.split(/\s+/).filter(Boolean);
 
 describe('a line that is too long', () => {
-  it('keeps all of its words whole and in order, and only a single word is wider than the window', () => {
-    fc.assert(
+  it('keeps all of its words whole and in order, and only a single word is wider than the window', async () => {
+    await fc.assert(
       fc.property(fc.array(word), fc.nat(6), columns, (words, indent, width) => {
         const lines = wrapLine(' '.repeat(indent) + words.join(' '), width);
         expect(wordsOf(lines.join('\n'))).toEqual(words);
@@ -42,9 +42,9 @@ describe('a line that is too long', () => {
 });
 
 describe('a table that is wider than the window', () => {
-  it('loses no cell, and has no row that the window would break', () => {
+  it('loses no cell, and has no row that the window would break', async () => {
     const rows = fc.array(fc.array(fc.oneof(word, fc.constant('')), { maxLength: 6 }), { maxLength: 6 });
-    fc.assert(
+    await fc.assert(
       fc.property(rows, columns, (cells, width) => {
         const table = formatTable(cells, { columns: width });
         expect(wordsOf(table).sort()).toEqual(cells.flat().filter(Boolean).sort());

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Component, componentTable } from '#protocols/devcluster/components';
 import { sortByStartOrder } from '../../../../src/cluster/nodes/start-units.ts';
@@ -126,7 +126,7 @@ describe('the start-up report of an up', () => {
     expect(rest).toMatchObject({ totalMs: 150, planningMs: 10, startingMs: 90, afterMs: 50 });
   });
 
-  it('always adds up, and no part is negative', () => {
+  it('always adds up, and no part is negative', async () => {
     const moment = fc.integer({ min: 0, max: 5000 });
     const any = fc.record({
       node: fc.integer({ min: 1, max: 3 }),
@@ -136,7 +136,7 @@ describe('the start-up report of an up', () => {
       readyMs: moment,
     });
     const services = fc.uniqueArray(any, { selector: (each) => `${each.node}/${each.component}`, maxLength: 15 });
-    fc.assert(
+    await fc.assert(
       fc.property(services, (drawn) => {
         const all = drawn.map(({ node, component, startedMs, notReadyMs, readyMs }) => ({
           ...service(node, component, startedMs === undefined ? undefined : Math.min(startedMs, readyMs), readyMs),

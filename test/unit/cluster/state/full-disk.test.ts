@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { findExhaustedResource } from '../../../../src/cluster/state/full-disk.ts';
 
-const roomy = { bsize: 4096, blocks: 1e7, bfree: 1e6, bavail: 5e5, files: 1e6, ffree: 1e5 };
+const roomy = { bsize: 4096, frsize: 4096, blocks: 1e7, bfree: 1e6, bavail: 5e5, files: 1e6, ffree: 1e5 };
 
 describe('a disk', () => {
   it.each([

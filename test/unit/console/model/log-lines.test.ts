@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   allLines,
@@ -13,9 +13,9 @@ import {
 const linesOf = (...pieces: string[]) => allLines(pieces.reduce(appendText, noLines)).map(({ text }) => text);
 
 describe('output on the page', () => {
-  it('has the same lines however it is split into chunks', () => {
+  it('has the same lines however it is split into chunks', async () => {
     const text = fc.string({ unit: fc.constantFrom('a', 'ü', '\n', ' '), maxLength: 40 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(text), (pieces) => {
         expect(linesOf(...pieces)).toEqual(linesOf(pieces.join('')));
       }),
@@ -48,9 +48,9 @@ describe('output on the page', () => {
     expect([lines[0]?.text, lines.at(-1)?.text]).toEqual(['first', 'last']);
   });
 
-  it('continues after reconnecting without missing or repeating a line', () => {
+  it('continues after reconnecting without missing or repeating a line', async () => {
     const text = 'a\na\nb\na\nc\nd\ne\nf';
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(12), fc.nat(5), fc.array(fc.nat(text.length)), (read, since, cuts) => {
         const log = appendText(noLines, text.slice(0, read));
         // The end of the log, from some line that was complete.

@@ -2,7 +2,7 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { DevclusterError } from '#support/errors';
 import { noProgress } from '#support/logging/progress';
@@ -42,18 +42,20 @@ async function findError(
 const lists = fields.filter(({ definition, path }) => Array.isArray(valueAt(definition, path)));
 const anyField = fc.oneof(fc.constantFrom(...fields), { arbitrary: fc.constantFrom(...lists), weight: 2 });
 
-it.each(Object.keys(readers))('%s accepts a definition with any damaged field, or refuses it with a code', (reader) =>
-  fc.assert(
-    fc.asyncProperty(
-      anyField,
-      fc.constantFrom(...wrongValues),
-      fc.boolean(),
-      async ({ definition, path }, value, isPatched) => {
-        await findError(reader, replaceField(definition, path, value), isPatched ? patches : []);
-      },
+it.each(Object.keys(readers))(
+  '%s accepts a definition with any damaged field, or refuses it with a code',
+  async (reader) =>
+    await fc.assert(
+      fc.property(
+        anyField,
+        fc.constantFrom(...wrongValues),
+        fc.boolean(),
+        async ({ definition, path }, value, isPatched) => {
+          await findError(reader, replaceField(definition, path, value), isPatched ? patches : []);
+        },
+      ),
+      { numRuns: 12 },
     ),
-    { numRuns: 12 },
-  ),
 );
 
 const container = { name: 'web', resources: {}, exec: { command: { shell: 'serve' } } };

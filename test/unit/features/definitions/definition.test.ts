@@ -105,7 +105,7 @@ describe('app definitions in files', () => {
 
   it.each([
     ['docker-compose.yml', 'services: {web: {build: .}}'],
-    ['Dockerfile', 'FROM node:20\nWORKDIR /app\n'],
+    ['Dockerfile', 'FROM node:26\nWORKDIR /app\n'],
   ])('suggests an app with {{image}} when given %s', async (name, content) => {
     await writeFile(join(folder, name), content);
     await expect(readDefinitions([join(folder, name)])).rejects.toMatchObject({

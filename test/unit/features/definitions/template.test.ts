@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Json } from '#support/values/map-strings';
 import { quoteFolder } from '../../../../src/features/definitions/internal/quote-folder.ts';
@@ -14,16 +14,16 @@ describe('templates', () => {
     });
   });
 
-  it('escapes nothing and can not break the syntax of the file, whatever the value', () => {
-    fc.assert(
+  it('escapes nothing and can not break the syntax of the file, whatever the value', async () => {
+    await fc.assert(
       fc.property(fc.string(), (value) => {
         expect(renderStrings({ cmd: 'echo {{value}}' }, { value }, 'f')).toEqual({ cmd: `echo ${value}` });
       }),
     );
   });
 
-  it('leaves a document without expressions as it is', () => {
-    fc.assert(
+  it('leaves a document without expressions as it is', async () => {
+    await fc.assert(
       fc.property(fc.jsonValue(), (document) => {
         fc.pre(!JSON.stringify(document).includes('{{'));
         expect(renderStrings(document as Json, {}, 'f')).toEqual(document);

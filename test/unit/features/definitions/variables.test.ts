@@ -1,5 +1,5 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are the placeholders of shell templates.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { maskSecrets } from '#support/secrets/mask';
 import type { Json } from '#support/values/map-strings';
@@ -59,7 +59,7 @@ describe('a declared variable', () => {
       ['a.yml', "id: /a\nenv:\n  A: '${A}'\n  B: ${A}\n  C: <${A}>\n"],
     ] as const;
     await fc.assert(
-      fc.asyncProperty(texts, fc.constantFrom(...templates), async (value, [name, text]) => {
+      fc.property(texts, fc.constantFrom(...templates), async (value, [name, text]) => {
         expect(await load(name, text, { A: value, B: 'b' })).toEqual({
           app: { id: '/a', env: { A: value, B: value, C: `<${value}>` } },
           warnings: [],

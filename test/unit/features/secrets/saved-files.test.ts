@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { rootCertificates } from 'node:tls';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { readTextFile } from '#support/files/text-file';
 import { readCertificates } from '#support/secrets/certificates';
@@ -150,7 +150,7 @@ it.each(Object.entries(kinds))(
       .tuple(...kind.parts.map((spellings) => fc.constantFrom(...spellings)))
       .chain((chosen) => fc.shuffledSubarray(chosen, { minLength: chosen.length }));
     await fc.assert(
-      fc.asyncProperty(fc.constantFrom(...kind.names), parts, saving, async (name, chosen, how) => {
+      fc.property(fc.constantFrom(...kind.names), parts, saving, async (name, chosen, how) => {
         fc.pre(!kind.isUtf8Only || how.encoding.startsWith('UTF-8'));
         expect(await readAs(name, save(kind.text(chosen), how))).toEqual(clean);
       }),

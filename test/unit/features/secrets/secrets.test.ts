@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { createSecretStore } from '../../../../src/cluster/data/secret-store.ts';
 import { renderDefinitions } from '../../../../src/features/definitions/render.ts';
@@ -218,15 +218,15 @@ K= ' x ' # said
     expect(told).toEqual([expect.stringContaining('.env:1: A begins with “')]);
   });
 
-  it('round-trips any quoted value, and never crashes', () => {
-    fc.assert(
+  it('round-trips any quoted value, and never crashes', async () => {
+    await fc.assert(
       fc.property(unicodeText(), (value) => {
         fc.pre(!/[\r\n]/.test(value));
         const quoted = value.replace(/[\\"]/g, (char) => `\\${char}`);
         expect(parseDotenv(`A="${quoted}"`, 'f').get('A')).toBe(value);
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string(), (text) => {
         try {
           parseDotenv(text, 'f');

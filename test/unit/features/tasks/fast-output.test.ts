@@ -1,8 +1,7 @@
 /** @module-tag extended */
 import { setImmediate } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { withResolvers } from '#support/async/promises';
 import type { MesosClient } from '../../../../src/clients/mesos.ts';
 import { copyTaskOutput } from '../../../../src/features/tasks/copy-output.ts';
 import type { OnLines } from '../../../../src/features/tasks/internal/stream-reader.ts';
@@ -73,7 +72,7 @@ describe.each([
   it('the last lines are those of the whole output', async () => {
     const part = fc.constantFrom('\n', 'a\n', 'é€🙂', `${'€'.repeat(15_000)}\n`);
     await fc.assert(
-      fc.asyncProperty(fc.array(part), fc.option(fc.nat(6), { nil: undefined }), async (parts, tail) => {
+      fc.property(fc.array(part), fc.option(fc.nat(6), { nil: undefined }), async (parts, tail) => {
         const text = parts.join('');
         const all = text === '' ? [] : text.replace(/\n$/, '').split('\n');
         const shown = await agentWith({ stdout: fixed(Buffer.from(text)) }, isRaw).linesOf({ tail });
@@ -164,7 +163,7 @@ describe('while following', () => {
 
 it('nothing more is read until the consumer has taken the last lines', async () => {
   const { read, cost } = agentWith({ stdout: endless('yes\n', 1e9) }, true);
-  const [called, taken] = [withResolvers<void>(), withResolvers<void>()];
+  const [called, taken] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   const reading = read({}, () => {
     called.resolve();
     return taken.promise;
@@ -178,7 +177,7 @@ it('nothing more is read until the consumer has taken the last lines', async () 
 
 it("a job's stderr is copied while its stdout never pauses", async () => {
   const files = { stdout: endless('yes\n', 1e6), stderr: fixed(Buffer.from('first\n')) };
-  const ended = withResolvers<void>();
+  const ended = Promise.withResolvers<void>();
   let errors = '';
   const { mesos } = agentWith(files, false);
   await copyTaskOutput(mesos, await mesos.sandbox('a'), ended.promise, (data, stream) => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { MesosClient, Sandbox } from '../../../../src/clients/mesos.ts';
 import { readTextChunk } from '../../../../src/features/tasks/files.ts';
@@ -50,7 +50,7 @@ describe('the output of a task', () => {
   it('is never read twice, and ends', async () => {
     const pieces = fc.array(fc.oneof(fc.uint8Array({ maxLength: 9 }), fc.constant(Buffer.from('é€\n'))));
     await fc.assert(
-      fc.asyncProperty(pieces, async (parts) => {
+      fc.property(pieces, async (parts) => {
         const bytes = Buffer.concat([...parts, Buffer.from('\nlast')]);
         const text = await readAll(bytes);
         expect(text.split('\n').at(-1)).toBe('last');

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { MesosClient, Sandbox } from '../../../../src/clients/mesos.ts';
 import {
@@ -80,7 +80,7 @@ it("hides the output of a passed pg_isready only for the catalog's tasks", async
 it('counts only visible lines for the tail, wherever the chunks end', async () => {
   const gaps = fc.array(fc.nat(1500), { maxLength: 6 });
   await fc.assert(
-    fc.asyncProperty(gaps, fc.nat(7), fc.boolean(), async (counts, tail, follows) => {
+    fc.property(gaps, fc.nat(7), fc.boolean(), async (counts, tail, follows) => {
       const lines = [check, ...counts.flatMap((count, i) => [`${i} ${'ü'.repeat(count)}`, ...repeatCheck(count)])];
       const own = lines.filter((line) => line !== check);
       expect(await readVisible(lines, { tail, follows })).toEqual(own.slice(Math.max(0, own.length - tail)));

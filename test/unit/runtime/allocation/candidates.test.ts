@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   blockSize,
@@ -23,8 +23,8 @@ describe('addresses', () => {
     expect(subnetOf('dev-jane', 0)).not.toBe(subnetOf('dev-joe', 0));
   });
 
-  it("are loopback addresses outside of the system's own", () => {
-    fc.assert(
+  it("are loopback addresses outside of the system's own", async () => {
+    await fc.assert(
       fc.property(fc.string(), fc.nat(15), (cluster, attempt) => {
         const [first, second, third] = subnetOf(cluster, attempt).split('.').map(Number);
         expect(first).toBe(127);
@@ -52,8 +52,8 @@ describe('blocks of ports', () => {
     for (const port of ports) expect(port >= 11_300 && port < 11_300 + blockSize).toBe(true);
   });
 
-  it('are each tried once, beginning at a different one for each cluster', () => {
-    fc.assert(
+  it('are each tried once, beginning at a different one for each cluster', async () => {
+    await fc.assert(
       fc.property(fc.string(), (cluster) => {
         const blocks = blocksOf(cluster);
         expect(new Set(blocks).size).toBe(90);
@@ -90,8 +90,8 @@ describe('task ports', () => {
     });
   });
 
-  it('never overlap what is taken, and are found when there are any', () => {
-    fc.assert(
+  it('never overlap what is taken, and are found when there are any', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 50 }), fc.array(range), (count, taken) => {
         const space = { begin: 20_000, end: 21_000 };
         const found = findPortRange(count, [space], taken);

@@ -32,7 +32,7 @@ async function listen(server: Server, at: number | string = 0): Promise<number> 
 
 /** Like the streams of `docker exec`, the result has no handle that HTTP/2 could use directly. */
 function hideSocket(socket: Socket): Duplex {
-  return Duplex.from({ readable: socket, writable: socket }).on('error', () => {});
+  return Duplex.from({ readable: socket, writable: socket } as never).on('error', () => {});
 }
 
 /** Starts a forwarder with one node, whose only service is `serve`, and opens a tunnel to it. */

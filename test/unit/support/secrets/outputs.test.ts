@@ -1,7 +1,7 @@
 // Sends generated secrets through the outputs that need no cluster. integration/masking.test.ts has the others.
 
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { noProgress } from '#support/logging/progress';
 import { buildImage } from '../../../../src/features/builds/internal/build-image.ts';
@@ -14,7 +14,7 @@ import { createApp, diagnose, endedWith, formatDiagnosisOf, write } from '../../
 const maskLikeAgent = (text: string) => text.replace(/(?<=bob:)\w+|(?<=token=)\w+/g, '(removed)');
 
 it('no part of a secret is in a diagnosis, wherever its line is cut, and whatever the agent has removed', async () => {
-  const property = fc.asyncProperty(secretsOfAllForms, fc.nat(260), fc.boolean(), async (secrets, column, isStored) => {
+  const property = fc.property(secretsOfAllForms, fc.nat(260), fc.boolean(), async (secrets, column, isStored) => {
     for (const { value } of secrets) {
       const app = createApp(isStored ? {} : { env: { V: value }, labels: { 'devcluster.masked': '[["env","V"]]' } });
       const seen = write(...maskLikeAgent(`Error: ${'.'.repeat(column)} ${value}`).split('\n'));
@@ -32,7 +32,7 @@ it("no part of a build's secret is in its progress or its error", async () => {
   set('help', '--secret');
   set('offline', '');
   const source = { folder, dockerfile: join(folder, 'Dockerfile'), secrets: { token: { env: 'TOKEN' } } };
-  const property = fc.asyncProperty(secretsOfAllForms, async (secrets) => {
+  const property = fc.property(secretsOfAllForms, async (secrets) => {
     for (const { value } of secrets) {
       const lines: string[] = [];
       const error = await buildImage('web:1', source, {
@@ -58,7 +58,7 @@ async function failCommand(value: string, command: string): Promise<string> {
 }
 
 it("no part of a build's secret is in the error of a command that runs before it", async () => {
-  const property = fc.asyncProperty(secretsOfAllForms, async (secrets) => {
+  const property = fc.property(secretsOfAllForms, async (secrets) => {
     for (const { value } of secrets) {
       const output = await failCommand(value, 'printf "no %s" "$TOKEN"; exit 1');
       expect(output).toContain('no (secret)');

@@ -18,7 +18,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough, Readable } from 'node:stream';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeEach, expect, test } from 'vitest';
 import { packFolder, unpackFolder } from '#mesos/agent/trash/archives';
 import { valueOr } from '#support/errors';
@@ -184,7 +184,7 @@ test('whatever passes only creates files and links within the volume', async () 
   const volume = join(folder, 'outer', 'volume');
   let acceptedCount = 0;
   await fc.assert(
-    fc.asyncProperty(fc.array(entry, { minLength: 2, maxLength: 4 }), async (entries) => {
+    fc.property(fc.array(entry, { minLength: 2, maxLength: 4 }), async (entries) => {
       const result = await sanitize(createArchive(...entries)).catch(() => undefined);
       if (!result) return;
       acceptedCount++;

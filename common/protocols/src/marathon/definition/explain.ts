@@ -69,7 +69,7 @@ function explainExpectedObject(value: unknown, names: readonly string[]): string
 export function lookUpErrorPath(definition: unknown, path: string): { value: unknown; steps: (string | number)[] } {
   const steps: (string | number)[] = [];
   let value = definition;
-  for (let rest = path === '/' ? '' : path; rest !== ''; ) {
+  for (let rest = path === '/' ? '' : path; rest !== '';) {
     const index = /^\((\d+)\)/.exec(rest);
     // Keys may contain slashes and brackets, so the path is matched against the keys that the definition has.
     const name = isObject(value)

@@ -49,7 +49,7 @@ export function parentOf(id: PathId): PathId {
 /** The groups above `id`, nearest first, the root last; none for the root. */
 export function parentsOf(id: PathId): PathId[] {
   const parents: PathId[] = [];
-  for (let ancestor = id; !isRoot(ancestor); ) {
+  for (let ancestor = id; !isRoot(ancestor);) {
     ancestor = parentOf(ancestor);
     parents.push(ancestor);
   }

@@ -3,9 +3,10 @@ import { PatternError, type PatternReader, take } from './reader.ts';
 
 /**
  * Translates a pattern of `java.util.regex.Pattern` to the source of a `RegExp` with the flag `v`. Host names and
- * attributes are single lines of ASCII text, so the flags `d`, `m`, `s` and `u` change nothing. Node.js 20 has no
- * inline flags or atomic groups, so these are rewritten. Backreferences are rejected, because the two languages treat
- * unmatched groups differently. A test compares generated patterns with the JDK.
+ * attributes are single lines of ASCII text, so the flags `d`, `m`, `s` and `u` change nothing. JavaScript has no
+ * atomic groups and no bare `(?i)`, and its `(?i:…)` also folds letters outside ASCII, so these are rewritten.
+ * Backreferences are rejected, because the two languages treat unmatched groups differently. A test compares generated
+ * patterns with the JDK.
  * @throws PatternError
  */
 export function translatePattern(pattern: string): string {

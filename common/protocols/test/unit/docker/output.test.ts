@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { createDemultiplexer } from '../../../src/docker/output.ts';
 
@@ -9,9 +9,9 @@ function frame(stream: number, data: Buffer): Buffer {
   return Buffer.concat([header, data]);
 }
 
-test('frames are found wherever the stream is split', () => {
+test('frames are found wherever the stream is split', async () => {
   const frames = fc.array(fc.tuple(fc.constantFrom(1, 2), fc.uint8Array({ maxLength: 40 })));
-  fc.assert(
+  await fc.assert(
     fc.property(frames, fc.array(fc.nat(60)), (all, cuts) => {
       const bytes = Buffer.concat(all.map(([stream, data]) => frame(stream, Buffer.from(data))));
       const split = createDemultiplexer(false);

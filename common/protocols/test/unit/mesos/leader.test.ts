@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   decodeMasterInfo,
@@ -72,19 +72,19 @@ describe('a MasterInfo', () => {
     expect(masterAddress(old)).toEqual({ ip: '172.31.77.11', hostname: '172.31.77.11', port: 5050 });
   });
 
-  it('is rejected if it is anything else', () => {
+  it('is rejected if it is anything else', async () => {
     for (const data of [null, '', '{', '[]', 'null', '3', '{"id":"x"}', Buffer.from([0x0a, 0xff])])
       expect(decodeMasterInfo(data)).toBeUndefined();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array(), (bytes) => {
         decodeMasterInfo(Buffer.from(bytes));
       }),
     );
   });
 
-  it('has its address as a number whose lowest byte is the first octet', () => {
+  it('has its address as a number whose lowest byte is the first octet', async () => {
     expect(ipToNumber('10.0.0.1')).toBe(16777226);
-    fc.assert(fc.property(fc.ipV4(), (ip) => numberToIp(ipToNumber(ip)) === ip));
+    await fc.assert(fc.property(fc.ipV4(), (ip) => numberToIp(ipToNumber(ip)) === ip));
     expect(() => ipToNumber('node-1')).toThrow(RangeError);
     expect(() => ipToNumber('1.2.3.256')).toThrow(RangeError);
   });

@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { fromJson, JsonFormError, parseJsonBody } from '../../../src/mesos/json-form.ts';
 import { fromProtobuf, ProtobufError, toProtobuf } from '../../../src/mesos/protobuf-form.ts';
@@ -75,8 +75,8 @@ describe('the JSON form of a message', () => {
     expect(() => fromJson('scheduler.Call', json)).toThrow(message);
   });
 
-  it('is always either parsed or rejected', () => {
-    fc.assert(
+  it('is always either parsed or rejected', async () => {
+    await fc.assert(
       fc.property(fc.jsonValue(), (json) => {
         for (const wrapped of [
           json,
@@ -170,9 +170,9 @@ describe('the protobuf form of a message', () => {
     });
   });
 
-  it('is always either parsed or rejected', () => {
+  it('is always either parsed or rejected', async () => {
     const call = toProtobuf('scheduler.Call', vectors[2]![2]);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), fc.nat(call.length), (noise, at) => {
         for (const bytes of [noise, Buffer.concat([call.subarray(0, at), Buffer.from(noise)])])
           try {

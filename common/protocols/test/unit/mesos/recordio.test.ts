@@ -1,11 +1,11 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createRecordDecoder, encodeRecord, RecordError } from '../../../src/mesos/recordio.ts';
 
 describe('RecordIO', () => {
-  it('returns every record, however the bytes are split', () => {
+  it('returns every record, however the bytes are split', async () => {
     const records = fc.array(fc.uint8Array({ maxLength: 200 }));
-    fc.assert(
+    await fc.assert(
       fc.property(records, fc.array(fc.integer({ min: 1, max: 40 }), { minLength: 1 }), (payloads, cuts) => {
         const bytes = Buffer.concat(payloads.map((payload) => encodeRecord(Buffer.from(payload))));
         const seen: Buffer[] = [];

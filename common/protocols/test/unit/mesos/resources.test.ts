@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { countRanges, formatRanges, mergeRanges, parseRanges, subtractRanges } from '../../../src/mesos/ranges.ts';
 import {
@@ -202,8 +202,8 @@ const members = (list: { begin: number; end: number }[]) => {
 };
 
 describe('ranges, for any input', () => {
-  it('merging keeps the members and leaves gaps between ranges', () => {
-    fc.assert(
+  it('merging keeps the members and leaves gaps between ranges', async () => {
+    await fc.assert(
       fc.property(ranges, (list) => {
         const merged = mergeRanges(list);
         expect(members(merged)).toEqual(members(list));
@@ -213,8 +213,8 @@ describe('ranges, for any input', () => {
     );
   });
 
-  it('subtracting removes exactly the members of the other', () => {
-    fc.assert(
+  it('subtracting removes exactly the members of the other', async () => {
+    await fc.assert(
       fc.property(ranges, ranges, (a, b) => {
         const removed = members(b);
         expect([...members(subtractRanges(a, b))]).toEqual([...members(mergeRanges(a))].filter((n) => !removed.has(n)));
@@ -222,8 +222,8 @@ describe('ranges, for any input', () => {
     );
   });
 
-  it('text round-trips', () => {
-    fc.assert(
+  it('text round-trips', async () => {
+    await fc.assert(
       fc.property(ranges, (list) => {
         expect(parseRanges(formatRanges(mergeRanges(list)))).toEqual(mergeRanges(list));
       }),
@@ -247,8 +247,8 @@ const scalars = fc
 const sorted = (list: Resource[]) => list.map((r) => JSON.stringify(r, Object.keys(r).sort())).sort();
 
 describe('resources, for any input', () => {
-  it('a sum contains its parts', () => {
-    fc.assert(
+  it('a sum contains its parts', async () => {
+    await fc.assert(
       fc.property(bundle, bundle, (a, b) => {
         const sum = addResources(a, b);
         expect(containsResources(sum, a)).toBe(true);
@@ -257,16 +257,16 @@ describe('resources, for any input', () => {
     );
   });
 
-  it('subtracting what was added restores the first summand', () => {
-    fc.assert(
+  it('subtracting what was added restores the first summand', async () => {
+    await fc.assert(
       fc.property(scalars, scalars, (a, b) => {
         expect(sorted(subtractResources(addResources(a, b), b))).toEqual(sorted(a));
       }),
     );
   });
 
-  it('a contained part and the rest make up the whole', () => {
-    fc.assert(
+  it('a contained part and the rest make up the whole', async () => {
+    await fc.assert(
       fc.property(bundle, bundle, (a, b) => {
         if (!containsResources(a, b)) return;
         expect(containsResources(addResources(subtractResources(a, b), b), a)).toBe(true);
@@ -275,8 +275,8 @@ describe('resources, for any input', () => {
     );
   });
 
-  it('every form leads back to the refined one', () => {
-    fc.assert(
+  it('every form leads back to the refined one', async () => {
+    await fc.assert(
       fc.property(bundle, (a) => {
         expect(refineResources(toEndpointForm(a))).toEqual(a);
         expect(refineResources(a.map((r) => toPreRefinementForm(r)!))).toEqual(a);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { unicodeText } from '#test/support/unicode-text';
 import { parseTaskRecord } from '../../../src/mesos/task-record.ts';
@@ -47,8 +47,8 @@ describe('a task record', () => {
       expect(parseTaskRecord(whole.slice(0, length))).toEqual({ leader });
   });
 
-  test('may have any content', () => {
-    fc.assert(fc.property(unicodeText(), (text) => void parseTaskRecord(text)));
-    fc.assert(fc.property(fc.string(), (text) => void parseTaskRecord(`${stat}\n${text}`)));
+  test('may have any content', async () => {
+    await fc.assert(fc.property(unicodeText(), (text) => void parseTaskRecord(text)));
+    await fc.assert(fc.property(fc.string(), (text) => void parseTaskRecord(`${stat}\n${text}`)));
   });
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { noLogger } from '#support/logging/logger';
 import { createNetwork } from '#support/net/network';
@@ -399,7 +399,7 @@ describe('a server that sends invalid data', () => {
 
   it('is replaced by another one, and the client keeps working', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.uint8Array({ minLength: 1, maxLength: 60 }), async (bytes) => {
+      fc.property(fc.uint8Array({ minLength: 1, maxLength: 60 }), async (bytes) => {
         const zk = await talks(Buffer.from(bytes));
         await eventually(() => expect(zk.state).toBe('connected'));
       }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { long, valuesOf } from '#test/fuzz/records';
 import { timeoutUnderTest } from '#test/support/deadline';
@@ -40,8 +40,8 @@ const plain = (value: unknown): unknown =>
 describe('records survive writing and reading', () => {
   for (const op of Object.keys(operations) as OperationName[])
     for (const side of ['request', 'reply'] as const)
-      it(`${op} ${side}`, () => {
-        fc.assert(
+      it(`${op} ${side}`, async () => {
+        await fc.assert(
           fc.property(valuesOf<object>(operations[op][side]), (value) => {
             const { value: back, left } = reread(operations[op][side] as Codec<object>, value);
             expect(plain(back)).toEqual(plain(value));
@@ -51,7 +51,7 @@ describe('records survive writing and reading', () => {
         );
       });
 
-  it('connect request and response, with and without the read-only flag', () => {
+  it('connect request and response, with and without the read-only flag', async () => {
     const connect = fc.record(
       {
         protocolVersion: int,
@@ -63,7 +63,7 @@ describe('records survive writing and reading', () => {
       },
       { requiredKeys: ['protocolVersion', 'lastZxidSeen', 'timeoutMs', 'sessionId', 'password'] },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(connect, (value) => {
         expect(plain(reread(ConnectRequest, value).value)).toEqual(plain(value));
         const { lastZxidSeen: _, ...response } = value;
@@ -72,8 +72,8 @@ describe('records survive writing and reading', () => {
     );
   });
 
-  it('headers, events and stats', () => {
-    fc.assert(
+  it('headers, events and stats', async () => {
+    await fc.assert(
       fc.property(int, int, long, unicodeText(), stat, (a, b, zxid, path, aStat) => {
         expect(reread(RequestHeader, { xid: a, type: b }).value).toEqual({ xid: a, type: b });
         expect(reread(ReplyHeader, { xid: a, zxid, err: b }).value).toEqual({ xid: a, zxid, err: b });
@@ -100,8 +100,8 @@ describe('the layout on the wire', () => {
     expect(size(false)).toBe(37);
   });
 
-  it('a stat is 68 bytes', () => {
-    fc.assert(
+  it('a stat is 68 bytes', async () => {
+    await fc.assert(
       fc.property(stat, (value) => {
         const writer = new JuteWriter();
         Stat.write(writer, value);
@@ -155,8 +155,8 @@ describe('the layout on the wire', () => {
 });
 
 describe('malformed bytes', () => {
-  it('are rejected with a JuteError, whatever they are', () => {
-    fc.assert(
+  it('are rejected with a JuteError, whatever they are', async () => {
+    await fc.assert(
       fc.property(fc.constantFrom(...Object.values(opCodes)), fc.uint8Array({ maxLength: 200 }), (type, garbage) => {
         try {
           readRequest(type, new JuteReader(Buffer.from(garbage)));
@@ -190,12 +190,12 @@ describe('malformed bytes', () => {
 });
 
 describe('the frame splitter', () => {
-  it('finds the frames however the bytes were cut', () => {
+  it('finds the frames however the bytes were cut', async () => {
     const frames = fc.array(
       fc.uint8Array({ maxLength: 50 }).map((array) => Buffer.from(array)),
       { maxLength: 8 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(frames, fc.array(fc.integer({ min: 1, max: 30 }), { minLength: 1, maxLength: 50 }), (sent, cuts) => {
         const stream = Buffer.concat(sent.map((body) => encodeFrame((w) => w.buffer(body))));
         const received: Buffer[] = [];

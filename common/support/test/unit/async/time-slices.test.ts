@@ -4,7 +4,7 @@ import { type Interruptible, runInTimeSlices, runToCompletion, timeSliceMs } fro
 /** Work of so many parts, each as long as a turn may be. */
 function* work(parts: number): Interruptible<number> {
   for (let part = 0; part < parts; part++) {
-    for (const end = performance.now() + timeSliceMs; performance.now() < end; );
+    for (const end = performance.now() + timeSliceMs; performance.now() < end;);
     yield;
   }
   return parts;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { splitCommandLines } from '../../../src/secrets/command-secrets.ts';
 import { maskSecrets } from '../../../src/secrets/mask.ts';
@@ -149,12 +149,12 @@ it('leaves a quoted command whose secret has been removed as it is', () => {
   expect(maskSecrets(content)).toBe(content);
 });
 
-it('redacts a command alike as a string and as an array', () => {
+it('redacts a command alike as a string and as an array', async () => {
   const programs = ['redis-cli', 'mysql', 'sshpass', 'mkdir', 'curl'];
   const options = ['-a', '-p', '-u', '-h', '--auth', '--token', '--no-auth-warning', '--auth-local', '--user'];
   const values = ['hunter', '-phunter', 'anna:hunter', '--token=hunter', '5432', '1000:1000', 'and'];
   const commands = fc.array(fc.constantFrom(...programs, ...options, ...values), { maxLength: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(commands, (words) => {
       expect(maskSecrets(words.join(' '))).toBe(maskSecrets(words).join(' '));
     }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { DevclusterError } from '../../../src/errors.ts';
 import { maskSecrets } from '../../../src/secrets/mask.ts';
@@ -47,8 +47,8 @@ const secrets = fc
   .filter((text) => /[a-z].*\d/.test(text));
 
 describe('redacted text', () => {
-  it.each(Object.keys(forms))('has no secret in %s', (form) => {
-    fc.assert(
+  it.each(Object.keys(forms))('has no secret in %s', async (form) => {
+    await fc.assert(
       fc.property(secrets, (secret) => {
         const text = JSON.stringify(one(forms[form]!(secret)));
         expect(text).not.toContain(secret);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { maskSecrets } from '../../../src/secrets/mask.ts';
 
@@ -10,9 +10,9 @@ const spellings = [
   (character: string) => escapeBytes(character).toUpperCase(),
 ];
 
-it('masks a secret with any mix of escaped and unescaped characters', () => {
+it('masks a secret with any mix of escaped and unescaped characters', async () => {
   const character = fc.tuple(fc.constantFrom(...'aZ7 +/=&?"é€😀'), fc.constantFrom(...spellings));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(character, { minLength: 4 }), (characters) => {
       const secret = characters.map(([each]) => each).join('');
       const line = `GET:ü%20x_${characters.map(([each, spell]) => spell(each)).join('')}_x%2F`;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { maskSecrets } from '../../../src/secrets/mask.ts';
 import { mergeSpans, replaceSpans } from '../../../src/secrets/spans.ts';
@@ -16,15 +16,15 @@ function findNaively(text: string, values: readonly string[]) {
   return mergeSpans(values.flatMap(findValue));
 }
 
-it('finds what a search for each value finds, also in further texts', () => {
+it('finds what a search for each value finds, also in further texts', async () => {
   const property = fc.property(fc.array(createText(1, 7)), fc.array(createText(0, 60)), (values, texts) => {
     const find = createValueFinder(values);
     for (const text of texts) expect(find(text)).toEqual(findNaively(text, values));
   });
-  fc.assert(property, runs);
+  await fc.assert(property, runs);
 });
 
-it('masks in an encoded text what a search for each secret finds in the plain one', () => {
+it('masks in an encoded text what a search for each secret finds in the plain one', async () => {
   const escapeBytes = (character: string) => Buffer.from(character).toString('hex').replace(/../g, '%$&');
   const escapes = fc.array(fc.boolean(), { minLength: 60, maxLength: 60 });
   const property = fc.property(fc.array(createText(4, 7)), createText(0, 60), escapes, (known, text, isEscaped) => {
@@ -32,5 +32,5 @@ it('masks in an encoded text what a search for each secret finds in the plain on
     const expected = replaceSpans(text, findNaively(text, known), () => '(secret)');
     expect(decodeURIComponent(maskSecrets(encoded, { known, onlyKnown: true }))).toBe(expected);
   });
-  fc.assert(property, runs);
+  await fc.assert(property, runs);
 });

@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formatCodeFrame, offsetToPosition } from '../../../src/text/code-frame.ts';
 import { findJsonSyntaxError } from '../../../src/text/json-syntax.ts';
 
 describe('a syntax error in JSON', () => {
-  it('is found in exactly the texts that JSON.parse rejects', () => {
+  it('is found in exactly the texts that JSON.parse rejects', async () => {
     const agrees = (text: string) => {
       let valid = true;
       try {
@@ -17,9 +17,9 @@ describe('a syntax error in JSON', () => {
       if (fault && /^duplicate/.test(fault.what)) return;
       expect(fault === undefined, text).toBe(valid);
     };
-    fc.assert(fc.property(fc.string(), agrees));
-    fc.assert(fc.property(fc.json(), agrees));
-    fc.assert(
+    await fc.assert(fc.property(fc.string(), agrees));
+    await fc.assert(fc.property(fc.json(), agrees));
+    await fc.assert(
       fc.property(fc.json(), fc.nat(), fc.string({ maxLength: 1 }), (text, at, put) => {
         const i = at % (text.length + 1);
         agrees(text.slice(0, i) + put + text.slice(i + 1));

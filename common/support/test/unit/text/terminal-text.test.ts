@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { sanitizeForTerminal } from '../../../src/text/terminal-text.ts';
 
@@ -26,7 +26,7 @@ describe('text for a terminal', () => {
     expect(sanitizeForTerminal('\x1b[1;31mred\n', false)).toBe('red\n');
   });
 
-  it('never has control characters except colours', () => {
+  it('never has control characters except colours', async () => {
     const piece = fc.constantFrom(
       '\x1b',
       '[',
@@ -46,7 +46,7 @@ describe('text for a terminal', () => {
     );
     // biome-ignore lint/suspicious/noControlCharactersInRegex: the escape character is what is looked for
     const color = /\x1b\[[0-9;:]*m/g;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(piece), (pieces) => {
         const rest = sanitizeForTerminal(pieces.join(''), true).replaceAll(color, '');
         expect(rest).not.toMatch(/(?![\t\n])\p{Cc}/u);

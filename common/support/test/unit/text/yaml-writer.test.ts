@@ -1,11 +1,13 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { anyText, inEveryPlace } from '#test/support/yaml-texts';
 import { toYaml } from '../../../src/text/yaml-writer.ts';
 
-it('any string survives in versions 1.1 and 1.2, and only printable characters are written', { tags: ['slow'] }, () => {
-  fc.assert(
+it('any string survives in versions 1.1 and 1.2, and only printable characters are written', {
+  tags: ['slow'],
+}, async () => {
+  await fc.assert(
     fc.property(anyText, (text) => {
       const document = inEveryPlace(text);
       const comments = [[], ['list', 0]].map((at) => ({ text, at }));

@@ -102,8 +102,8 @@ describe('coalesced work', () => {
       });
     });
     const done = ask();
-    ask();
-    ask();
+    void ask();
+    void ask();
     expect(runs).toBe(1);
     release();
     await Promise.resolve();

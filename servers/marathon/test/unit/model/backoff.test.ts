@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   computeNextDelay,
@@ -57,8 +57,8 @@ describe('the launch delay', () => {
     expect(delayKey(changed)).not.toBe(delayKey(app));
   });
 
-  it('never exceeds its limit, even at the first failure', () => {
-    fc.assert(
+  it('never exceeds its limit, even at the first failure', async () => {
+    await fc.assert(
       fc.property(
         fc.nat(100),
         fc.integer({ min: 1, max: 5 }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formatScalar } from '#protocols/marathon/constraint-values';
 import type { Constraint } from '#protocols/marathon/types';
@@ -136,8 +136,8 @@ describe('a constraint', () => {
     offers: fc.array(fc.integer({ min: 0, max: 6 }), { maxLength: 200 }),
   });
 
-  it('GROUP_BY spreads as evenly as the groups allow', () => {
-    fc.assert(
+  it('GROUP_BY spreads as evenly as the groups allow', async () => {
+    await fc.assert(
       fc.property(placing, ({ instances, groups, offers }) => {
         const placements: Placement[] = [];
         for (const offer of offers) {
@@ -156,8 +156,8 @@ describe('a constraint', () => {
     );
   });
 
-  it('UNIQUE and MAX_PER never place too many', () => {
-    fc.assert(
+  it('UNIQUE and MAX_PER never place too many', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat(3), { maxLength: 30 }), fc.integer({ min: 1, max: 4 }), (offers, most) => {
         for (const [constraint, limit] of [
           [['rack', 'UNIQUE'], 1],
@@ -274,8 +274,8 @@ describe('instances to kill', () => {
     expect(victims.map(({ placement }) => placement && fieldValue(placement, 'rack'))).toEqual(['a', 'a']);
   });
 
-  it('keep any groups even, and are as many as requested', () => {
-    fc.assert(
+  it('keep any groups even, and are as many as requested', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat(3), { minLength: 1, maxLength: 15 }), fc.nat(15), (racks, keep) => {
         const instances = racks.map((value, index) => age(index, { placement: rack(`r${value}`) }));
         const constraints: Constraint[] = [['rack', 'GROUP_BY', '4']];

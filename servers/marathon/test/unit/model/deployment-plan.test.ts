@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { AppDefinition } from '#protocols/marathon/types';
 import { listServicePorts } from '#protocols/marathon-lb/services';
@@ -351,8 +351,8 @@ const trees = fc
 const withStampedVersions = (original: Group, target: Group) => stampVersions(original, target, at(10));
 
 describe('any plan', () => {
-  it('has each action once, with dependencies before their dependents', () => {
-    fc.assert(
+  it('has each action once, with dependencies before their dependents', async () => {
+    await fc.assert(
       fc.property(trees, trees, (original, desired) => {
         const target = withStampedVersions(original, desired);
         const { steps } = planDeployment(original, target, { id: 'd', version: at(10) });
@@ -386,8 +386,8 @@ describe('any plan', () => {
     );
   });
 
-  it('can be reverted to what was there before', () => {
-    fc.assert(
+  it('can be reverted to what was there before', async () => {
+    await fc.assert(
       fc.property(trees, trees, (original, desired) => {
         const target = withStampedVersions(original, desired);
         const made = planDeployment(original, target, { id: 'd', version: at(10) });
@@ -396,8 +396,8 @@ describe('any plan', () => {
     );
   });
 
-  it('loses nothing that another plan did to other apps', () => {
-    fc.assert(
+  it('loses nothing that another plan did to other apps', async () => {
+    await fc.assert(
       fc.property(trees, trees, fc.constantFrom('v3', 'v4'), (original, desired, cmd) => {
         const target = withStampedVersions(original, desired);
         const made = planDeployment(original, target, { id: 'd', version: at(10) });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { okResult } from '#protocols/marathon/definition/problem';
 import type { AppDefinition } from '#protocols/marathon/types';
@@ -64,7 +64,7 @@ async function play(actions: readonly Action[], ends: readonly number[], seed = 
           force: true,
           apply: (root, now) => okResult(desired ? putApp(root, desired, now) : removeApp(root, '/web', now)),
         });
-      for (let hasResponse = sendRequest(); !hasResponse(); ) if (await step()) hasResponse = sendRequest();
+      for (let hasResponse = sendRequest(); !hasResponse();) if (await step()) hasResponse = sendRequest();
     } else if (action.do === 'kill') {
       const victims = [...run.marathon.instances.values()].slice(0, 1);
       run.act((marathon) => replaceTasks(marathon, victims, action.wipe));
@@ -139,7 +139,7 @@ test('random requests, failures and failovers converge to the desired state', as
   const action = fc.tuple(what, fc.nat(60)).map(([one, steps]): Action => ({ ...one, steps }));
   const ends = fc.array(fc.integer({ min: 0, max: 300 }), { maxLength: 6 }).map((all) => all.sort((a, b) => a - b));
   await fc.assert(
-    fc.asyncProperty(fc.array(action, { maxLength: 5 }), ends, fc.nat(), async (actions, at, seed) => {
+    fc.property(fc.array(action, { maxLength: 5 }), ends, fc.nat(), async (actions, at, seed) => {
       await play(actions, at, seed);
     }),
     { numRuns: 40 },

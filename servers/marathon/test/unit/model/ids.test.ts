@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { uuidFrom } from '#support/values/random';
 import {
@@ -22,8 +22,8 @@ describe('UUIDs', () => {
     expect(Number(ticks / 10_000n) - 12_219_292_800_000).toBe(now);
   });
 
-  it('have their version, their variant and a node with the multicast bit', () => {
-    fc.assert(
+  it('have their version, their variant and a node with the multicast bit', async () => {
+    await fc.assert(
       fc.property(fc.nat(), fc.nat(), (now, seed) => {
         expect(timeUuid(now, seeded(seed))).toMatch(
           /^[0-9a-f]{8}-[0-9a-f]{4}-1[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f][13579bdf][0-9a-f]{10}$/,
@@ -66,9 +66,9 @@ describe('task ids', () => {
     expect(nextTaskId(`g_app.${uuid}`)).toBe(`g_app.${uuid}.1`);
   });
 
-  it('lead back to their instance and app', () => {
+  it('lead back to their instance and app', async () => {
     const names = fc.stringMatching(/^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\.[a-z0-9]+)?$/);
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(names, { minLength: 1, maxLength: 4 }),
         fc.nat(),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { ModelConfig } from '#protocols/marathon/definition/config';
 import type { AppDefinition, PortMapping } from '#protocols/marathon/types';
@@ -314,14 +314,14 @@ describe('constraints of an app that is upgraded', () => {
 });
 
 describe('what is left of an offer', () => {
-  it('has no more and no less than what was not taken', () => {
+  it('has no more and no less than what was not taken', async () => {
     const total = (offer: Offer, name: string) =>
       offer.resources.filter((each) => each.name === name).reduce((sum, each) => sum + (each.scalar?.value ?? 0), 0);
     const portsIn = (resources: readonly Resource[]) =>
       resources
         .flatMap((each) => each.ranges?.range ?? [])
         .flatMap(({ begin, end }) => Array.from({ length: end - begin + 1 }, (_, index) => begin + index));
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.record({
           seed: fc.nat(),

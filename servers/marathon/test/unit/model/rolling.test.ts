@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { AppDefinition, AppHealthCheck, UpgradeStrategy } from '#protocols/marathon/types';
 import type { Condition, Instance } from '../../../src/model/instance.ts';
@@ -306,8 +306,8 @@ const scenarios = fc.record({
 });
 
 describe('a rolling replacement under any failures', () => {
-  it('never kills or starts too many, and ends when instances become healthy', { tags: ['slow'] }, () => {
-    fc.assert(
+  it('never kills or starts too many, and ends when instances become healthy', { tags: ['slow'] }, async () => {
+    await fc.assert(
       fc.property(scenarios, (scenario) => {
         const { instances, minimumHealthCapacity, maximumOverCapacity, checked, readiness } = scenario;
         const app = appOf(instances, {
@@ -378,8 +378,8 @@ describe('a rolling replacement under any failures', () => {
     );
   });
 
-  it('keeps the minimum all the way when nothing fails', () => {
-    fc.assert(
+  it('keeps the minimum all the way when nothing fails', async () => {
+    await fc.assert(
       fc.property(scenarios, ({ seed, instances, minimumHealthCapacity, maximumOverCapacity, checked }) => {
         const app = appOf(instances, {
           upgradeStrategy: { minimumHealthCapacity, maximumOverCapacity },
@@ -417,8 +417,8 @@ describe('a rolling replacement under any failures', () => {
 });
 
 describe('scaling under any failures', () => {
-  it('ends with the desired number of instances', () => {
-    fc.assert(
+  it('ends with the desired number of instances', async () => {
+    await fc.assert(
       fc.property(scenarios, ({ seed, instances, present, checked, readiness }) => {
         const app = appOf(instances, {
           healthChecks: checked ? [healthCheck] : [],

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseSelector } from '../../../src/model/selector.ts';
 import { accepted, problemOf } from './make.ts';
@@ -53,8 +53,8 @@ describe('a label selector', () => {
     });
   });
 
-  it('of any text is parsed or rejected, and never throws', () => {
-    fc.assert(
+  it('of any text is parsed or rejected, and never throws', async () => {
+    await fc.assert(
       fc.property(fc.string(), (text) => {
         const result = parseSelector(text);
         if (result.ok) expect(typeof result.value({})).toBe('boolean');
@@ -63,11 +63,11 @@ describe('a label selector', () => {
     );
   });
 
-  it('finds any label by its escaped name and value', () => {
+  it('finds any label by its escaped name and value', async () => {
     const escaped = (text: string) =>
       text.replace(/[^-A-Za-z0-9_.]/gu, (char) => [...char].map((one) => `\\${one}`).join(''));
     const texts = fc.string({ minLength: 1, unit: 'grapheme-ascii' });
-    fc.assert(
+    await fc.assert(
       fc.property(texts, texts, (name, value) => {
         const matches = accepted(parseSelector(`${escaped(name)}==${escaped(value)}`));
         expect(matches(Object.fromEntries([[name, value]]))).toBe(true);

@@ -1,5 +1,5 @@
 // The expected counts of a strict cluster are those of Marathon 1.11.24, or the worst that its source allows.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { AppDefinition, AppHealthCheck } from '#protocols/marathon/types';
 import type { Instance } from '../../../src/model/instance.ts';
@@ -132,7 +132,7 @@ it("doesn't stop an instance with data again once it has the new version", () =>
   expect(decideRestart(toInput({ ...old!, appVersion: next }), baseline)).toEqual({ kill: [], start: 0, done: true });
 });
 
-it('upgrades a sound app as any other cluster does, and so never stalls', () => {
+it('upgrades a sound app as any other cluster does, and so never stalls', async () => {
   const checks = fc.constantFrom<Checks>('none', 'HTTP', 'MESOS_HTTP', 'readiness');
   const [count, capacity] = [fc.integer({ min: 1, max: 6 }), fc.constantFrom(0, 0.25, 0.5, 1)];
   const property = fc.property(count, checks, capacity, capacity, (instances, check, least, over) => {
@@ -145,7 +145,7 @@ it('upgrades a sound app as any other cluster does, and so never stalls', () => 
     expect(strict).toEqual(ordinary);
     expect(strict!.at(-1)!.isDone).toBe(true);
   });
-  fc.assert(property, { seed: 1, numRuns: 300 });
+  await fc.assert(property, { seed: 1, numRuns: 300 });
 });
 
 it.each([true, false])('only removes running instances before waiting ones in a strict cluster (%s)', (isStrict) => {

@@ -69,7 +69,7 @@ export function followContainerLogs(
     const load = (name: Stream) => loadPosition(sandbox, name, files[name], start[name]);
     positions ??= { stdout: load('stdout'), stderr: load('stderr') };
     const copy = { sandbox, files, positions };
-    for (let nextRequest: ReadingStep['again'] = 'last'; nextRequest; ) {
+    for (let nextRequest: ReadingStep['again'] = 'last'; nextRequest;) {
       const isWhole: boolean = nextRequest === 'all' || findNewestCopiedTime(positions) === '';
       const processMessages = createLogReader({ copied: { ...positions }, isWhole, fileMs, now: Date.now });
       const response = await engine.logs(container, { follow, tail: isWhole ? 'all' : tailMessageCount }, signal);
@@ -164,7 +164,7 @@ function append({ sandbox, files, positions }: Copy, name: Stream, data: Buffer,
   const { size } = fstatSync(fd);
   writeSandboxNote(sandbox, `${name}-copied`, formatPosition(positions[name], position, size + data.length));
   try {
-    for (let at = 0; at < data.length; ) at += writeSync(fd, data, at);
+    for (let at = 0; at < data.length;) at += writeSync(fd, data, at);
   } catch (error) {
     // On a full disk, a part may have been written, which the next attempt would repeat.
     ftruncateSync(fd, size);

@@ -152,7 +152,7 @@ export function createSandboxFiles(
       return {
         size: size - start,
         async *pages() {
-          for (let cursor = start; cursor < size; ) {
+          for (let cursor = start; cursor < size;) {
             const { data: page, offset } = await withFileThread(() =>
               readUntrimmed(file, realPath, cursor, Math.min(maxReadBytes, size - cursor)),
             );
@@ -184,7 +184,7 @@ async function listFolder(resolved: ResolvedPath, path: string): Promise<FileInf
 
 /** Reads from the offset on, or from the oldest output that is left. The file may be trimmed at any time. */
 async function readUntrimmed(file: FileHandle, path: string, from: number, length: number) {
-  for (let offset = from; ; ) {
+  for (let offset = from; ;) {
     // If a file was rewritten by trimming during the read, the data may be zeros, and the read is repeated.
     const rewrites = rewriteCount();
     const data = await readPage(file, offset, length);

@@ -102,6 +102,6 @@ function rewrite(fd: number, start: number, maxBytes: number): number {
   ftruncateSync(fd, 0);
   ftruncateSync(fd, from + length);
   const skippedBytes = from === start ? 0 : firstBoundary(buffer.subarray(0, length >> 1));
-  for (let at = skippedBytes; at < length; ) at += writeSync(fd, buffer, at, length - at, from + at);
+  for (let at = skippedBytes; at < length;) at += writeSync(fd, buffer, at, length - at, from + at);
   return from + skippedBytes;
 }

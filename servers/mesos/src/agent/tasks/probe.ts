@@ -29,9 +29,7 @@ export function appendOutput(output: string, chunk: Buffer): string {
 }
 
 export type TaskProbeResult =
-  | ({ kind: 'command' } & CommandResult)
-  | { kind: 'http'; statusCode: number }
-  | { kind: 'tcp'; connected: boolean };
+  ({ kind: 'command' } & CommandResult) | { kind: 'http'; statusCode: number } | { kind: 'tcp'; connected: boolean };
 
 export interface TaskProber {
   /**

@@ -1,7 +1,7 @@
 import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import {
   type AgentRecords,
@@ -137,8 +137,8 @@ describe("the agent's records", () => {
     fc.constant<JournalEntry>({ k: 'resources', resources: [] }),
   );
 
-  test('are the same after rewriting the journal', () => {
-    fc.assert(
+  test('are the same after rewriting the journal', async () => {
+    await fc.assert(
       fc.property(fc.array(entry, { maxLength: 40 }), (entries) => {
         const records = booksOf(...entries);
         const again = booksOf(...(JSON.parse(JSON.stringify(toJournalEntries(records))) as JournalEntry[]));

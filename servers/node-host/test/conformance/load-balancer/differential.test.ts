@@ -1,7 +1,7 @@
 /** @module-tag extended */
 /** Sends the same bytes through the load balancer, HAProxy and an app's address at the console, and compares both ends. */
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { skippedWithout } from '#test/support/skipped';
 import { cleanUp, startConsole, startMarathon } from '../console/harness.ts';
@@ -107,7 +107,7 @@ describe.skipIf(lacksHaproxy)('HAProxy', { tags: ['slow'] }, () => {
       last: fc.constantFrom('a GET', ...names(true)),
       cuts: fc.array(fc.noBias(fc.nat(1_000_000)), { maxLength: 12, size: 'max' }),
     });
-    const property = fc.asyncProperty(sequences, async ({ steps, last, cuts }) => {
+    const property = fc.property(sequences, async ({ steps, last, cuts }) => {
       const batches: Row[][] = [];
       for (const { name, isPipelined } of steps) {
         const previous = batches.at(-1);

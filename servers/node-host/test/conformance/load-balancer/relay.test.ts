@@ -4,9 +4,8 @@ import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { connect, createServer, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, describe, expect, it } from 'vitest';
-import { withResolvers } from '#support/async/promises';
 import { createLogger } from '#support/logging/logger';
 import { createNetwork } from '#support/net/network';
 import { systemClock } from '#support/time/clock';
@@ -94,7 +93,7 @@ describe.each(Object.entries(proxies))('%s', (_, startProxy) => {
   });
 
   it('ends a stream when its client resets the connection', async () => {
-    const closed = withResolvers();
+    const closed = Promise.withResolvers<void>();
     const port = await startProxy(
       await serveHttp((_, response) => response.once('close', closed.resolve).flushHeaders()),
     );
@@ -152,7 +151,7 @@ it.each([
   ['a stream', true],
 ])('the console ends %s at once when its client leaves', async (_, hasBegun) => {
   const { clock, skipMinutes } = createSkippingClock();
-  const arrived = withResolvers<ServerResponse>();
+  const arrived = Promise.withResolvers<ServerResponse>();
   const app = await serveHttp((_, response) => arrived.resolve(response));
   const client = openClient(await proxies["an app's address at the console"](app, {}, { clock }));
   client.write(get());
@@ -311,16 +310,11 @@ it('ends every connection, and logs no error, whatever is damaged in a request a
       (now, [at, count, insert]) => now.slice(0, at % text.length) + insert + now.slice((at % text.length) + count),
       text,
     );
-  const property = fc.asyncProperty(
-    fc.constantFrom(...Object.values(rows)),
-    edits,
-    edits,
-    async (row, first, second) => {
-      response = damage(row.response, second);
-      const received = await openClient(port).end(damage(row.request, first), 'latin1').toArray();
-      expect(Buffer.concat(received).toString()).toMatch(/^(HTTP\/1.1 \d{3} |$)/);
-    },
-  );
+  const property = fc.property(fc.constantFrom(...Object.values(rows)), edits, edits, async (row, first, second) => {
+    response = damage(row.response, second);
+    const received = await openClient(port).end(damage(row.request, first), 'latin1').toArray();
+    expect(Buffer.concat(received).toString()).toMatch(/^(HTTP\/1.1 \d{3} |$)/);
+  });
   await fc.assert(property, { numRuns: 500 });
   expect(errors).toEqual([]);
 });
@@ -331,7 +325,7 @@ it('logs each request without its query, also those that no app gets', async () 
     (line) => lines.push(line.replace(/^.*?: /, '').replace(/=\d+ms(\n$)?/, '=…')),
     'load-balancer',
   );
-  const arrived = withResolvers();
+  const arrived = Promise.withResolvers<void>();
   const app = await serveHttp((request, response) =>
     request.url === '/' ? arrived.resolve() : echo('web')(request, response),
   );

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { computeServiceRestartDelay } from '../../../src/host/backoff.ts';
 
@@ -17,8 +17,8 @@ describe('the wait before a service is started again', () => {
     expect(computeServiceRestartDelay(5000, 60_000)).toBe(10);
   });
 
-  it('is never zero nor over the limit', () => {
-    fc.assert(
+  it('is never zero nor over the limit', async () => {
+    await fc.assert(
       fc.property(fc.option(fc.nat(5000), { nil: undefined }), fc.nat(), (previous, ran) => {
         const delay = computeServiceRestartDelay(previous, ran);
         expect(delay).toBeGreaterThan(0);

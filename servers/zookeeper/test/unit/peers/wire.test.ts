@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { JuteError, JuteReader } from '#protocols/zookeeper/jute';
 import { decodePeerMessage, encodePeerMessage, type PeerMessage } from '../../../src/peers/wire.ts';
@@ -6,8 +6,8 @@ import { encodeLogFrame, type LogRecord, readSegment } from '../../../src/storag
 import { entry, index, peerMessage } from '../../fuzz/peer-messages.ts';
 
 describe('messages between servers', () => {
-  test('are decoded as they were sent', () => {
-    fc.assert(
+  test('are decoded as they were sent', async () => {
+    await fc.assert(
       fc.property(peerMessage, (sent) => {
         const frame = encodePeerMessage(sent);
         expect(frame.readInt32BE(0)).toBe(frame.length - 4);
@@ -16,8 +16,8 @@ describe('messages between servers', () => {
     );
   });
 
-  test('with any bytes are either decoded or rejected', () => {
-    fc.assert(
+  test('with any bytes are either decoded or rejected', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         try {
           decodePeerMessage(new JuteReader(Buffer.from(bytes)));
@@ -101,8 +101,8 @@ describe('frames of the log', () => {
     fc.record({ kind: fc.constantFrom('base', 'reset'), index, term: index }),
   ) as fc.Arbitrary<LogRecord>;
 
-  test('are read as they were written, up to an incomplete one', () => {
-    fc.assert(
+  test('are read as they were written, up to an incomplete one', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.array(record, { minLength: 1 }), { minLength: 1 }), fc.nat(), (frames, cut) => {
         const bytes = frames.map((records) => encodeLogFrame(records));
         const whole = Buffer.concat(bytes);

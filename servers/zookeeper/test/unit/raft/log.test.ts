@@ -1,16 +1,16 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { createRaftLog } from '../../../src/raft/log.ts';
 
 const entry = (size: number) => ({ term: 1, data: Buffer.alloc(size) });
 
-test('the log in memory knows its size, whatever is added, replaced and dropped', () => {
+test('the log in memory knows its size, whatever is added, replaced and dropped', async () => {
   const step = fc.oneof(
     fc.record({ append: fc.integer({ min: 0, max: 2000 }) }),
     fc.record({ truncateTo: fc.nat(40) }),
     fc.record({ compactTo: fc.nat(40) }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const log = createRaftLog({ index: 0, term: 0 });
       for (const one of steps) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { peerConnected, step, takeOutput } from '../../../src/raft/core.ts';
 import { createRaftLog } from '../../../src/raft/log.ts';
@@ -36,8 +36,8 @@ const faults = fc.record({
 describe('consensus in a simulated world', () => {
   test('keeps its guarantees despite loss, delay, duplication, reordering, crashes, partitions and slow disks', {
     tags: ['slow'],
-  }, () => {
-    fc.assert(
+  }, async () => {
+    await fc.assert(
       fc.property(faults, (options) => {
         const world = createWorld(options);
         world.run(8000);

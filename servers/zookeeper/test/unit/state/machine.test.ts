@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { timeoutUnderTest } from '#test/support/deadline';
 import { type Command, encodeCommand, isForwardable, stampCommand } from '../../../src/state/commands.ts';
@@ -221,7 +221,7 @@ describe('a small but expensive request', () => {
 });
 
 describe('commands', () => {
-  test("that servers may forward are distinguished from the leader's own and from other bytes", () => {
+  test("that servers may forward are distinguished from the leader's own and from other bytes", async () => {
     const origin = { server: 1, run: 2, sequence: 3 };
     const password = Buffer.alloc(16);
     const command = encodeCommand(origin, {
@@ -235,7 +235,7 @@ describe('commands', () => {
     expect(isForwardable(encodeCommand(origin, { kind: 'removeNode', path: '/a' }), 1)).toBe(false);
     for (let length = 0; length < command.length; length++)
       expect(isForwardable(command.subarray(0, length), 1)).toBe(false);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), (bytes) => {
         expect(typeof isForwardable(Buffer.from(bytes), 1)).toBe('boolean');
       }),
@@ -289,8 +289,8 @@ describe('whatever clients request', { tags: ['extended'] }, () => {
     return { ...common, sessionId: one.session, ...requestBody(name, fields) };
   };
 
-  test('servers that apply the same log are the same, also when one of them started from a snapshot', () => {
-    fc.assert(
+  test('servers that apply the same log are the same, also when one of them started from a snapshot', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), fc.nat(), (steps, cut) => {
         const first = machine();
         let second = machine();
@@ -307,8 +307,8 @@ describe('whatever clients request', { tags: ['extended'] }, () => {
     );
   });
 
-  test('a snapshot has the state at its start, whatever changes while it is written', () => {
-    fc.assert(
+  test('a snapshot has the state at its start, whatever changes while it is written', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), fc.array(step, { maxLength: 40 }), (steps, meanwhile) => {
         const state = machine();
         for (const one of steps) apply(state, commandOf(one));
@@ -328,8 +328,8 @@ describe('whatever clients request', { tags: ['extended'] }, () => {
     );
   });
 
-  test('a multi that fails leaves no trace but its zxid', () => {
-    fc.assert(
+  test('a multi that fails leaves no trace but its zxid', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 30 }), fc.array(op, { minLength: 1, maxLength: 6 }), (steps, ops) => {
         const state = machine();
         for (const one of steps) apply(state, commandOf(one));
@@ -358,8 +358,8 @@ describe('whatever clients request', { tags: ['extended'] }, () => {
     );
   });
 
-  test('the tree stays a tree: parents exist, ephemeral nodes have no children, owners know their nodes', () => {
-    fc.assert(
+  test('the tree stays a tree: parents exist, ephemeral nodes have no children, owners know their nodes', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 80 }), (steps) => {
         const state = machine();
         for (const one of steps) apply(state, commandOf(one));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseJson } from '#marathon/model/parse-json';
 import { type ReadContext, readApp, readAppUpdate, updateApp } from '#marathon/model/update';
@@ -126,8 +126,8 @@ const bodies = fc
   .map(([command, network, other]) => ({ id: '/g/app', ...command, ...network, ...other }));
 
 describe('any definition', () => {
-  it('is the same when it is read again from what the API writes', () => {
-    fc.assert(
+  it('is the same when it is read again from what the API writes', async () => {
+    await fc.assert(
       fc.property(bodies, (body) => {
         const app = accepted(readApp(body, context));
         const written = JSON.stringify(serializeApp(app));
@@ -138,8 +138,8 @@ describe('any definition', () => {
     );
   });
 
-  it('is not changed by an empty update, nor by one that repeats all its fields', () => {
-    fc.assert(
+  it('is not changed by an empty update, nor by one that repeats all its fields', async () => {
+    await fc.assert(
       fc.property(bodies, (body) => {
         const app = accepted(readApp(body, context));
         const there: ReadContext = { ...context, root: makeRoot(app) };
@@ -173,8 +173,8 @@ describe('any body', () => {
     )
     .map(([body, name, value]) => ({ ...body, [name]: value }));
 
-  it('is accepted or rejected, and never throws', () => {
-    fc.assert(
+  it('is accepted or rejected, and never throws', async () => {
+    await fc.assert(
       fc.property(fc.oneof(json, almost), (body) => {
         for (const result of [
           readApp(body, context),
@@ -188,8 +188,8 @@ describe('any body', () => {
     );
   });
 
-  it('is parsed as JSON or rejected', () => {
-    fc.assert(
+  it('is parsed as JSON or rejected', async () => {
+    await fc.assert(
       fc.property(fc.string(), (text) => {
         const result = runToCompletion(parseJson(text));
         if (!result.ok) expect(result.problem.status).toBe(400);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createLineReader } from '../../../../../src/runtime/docker/engine/log-stream.ts';
 import { parseNumberedEvent } from '../../../../../src/runtime/docker/status-file.ts';
@@ -21,8 +21,8 @@ describe('the log stream of a container', () => {
     expect(createLineReader()(bytes)).toEqual(lines);
   });
 
-  it('is split correctly whatever the chunks', () => {
-    fc.assert(
+  it('is split correctly whatever the chunks', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat(bytes.length), { maxLength: 8 }), (cuts) => {
         const read = createLineReader();
         const at = [0, ...cuts.sort((a, b) => a - b), bytes.length];

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   addressOf,
@@ -56,8 +56,8 @@ describe('the subnet of a cluster', () => {
     });
   });
 
-  it('is parsed and formatted the same way', () => {
-    fc.assert(
+  it('is parsed and formatted the same way', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: 2 ** 32 - 1 }), fc.integer({ min: 1, max: 30 }), (address, bits) => {
         const base = address - (address % 2 ** (32 - bits));
         const text = formatSubnet({ base, bits });

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { skippedWithout } from '#test/support/skipped';
 import { validateConstraint } from '../../../../src/marathon/definition/constraint-errors.ts';
@@ -65,23 +65,31 @@ describe('patterns of constraints', () => {
     expect(errorsOf(`(?i)${'a'.repeat(20_000)}`)).toEqual([expect.stringContaining('more than 20000 characters')]);
   });
 
-  it.skipIf(skippedWithout('javac', 'patterns against the JDK'))('agrees with the JDK', { tags: ['slow'] }, () => {
-    const tokens =
-      r`a b A 1 - _ . * + ? *+ ++ ( ) ) (?: (?i) (?i: (?-i) (?x) (?> (?= (?! [ [^ ] ] a-z &&[^b] ^ $ {2} {1,2} {
+  it.skipIf(skippedWithout('javac', 'patterns against the JDK'))(
+    'agrees with the JDK',
+    { tags: ['slow'] },
+    async () => {
+      const tokens =
+        r`a b A 1 - _ . * + ? *+ ++ ( ) ) (?: (?i) (?i: (?-i) (?x) (?> (?= (?! [ [^ ] ] a-z &&[^b] ^ $ {2} {1,2} {
       \d \W \s \h \b \A \z \Q \E \p{Digit} \p{Lower} \P{Alpha} \p{Lu} \pL \p{Punct} \x41 \0141 \. \y #`.split(/\s+/);
-    const generated = fc
-      .array(fc.constantFrom(...tokens, ' '), { minLength: 1, maxLength: 7 })
-      .map((each) => each.join(''));
-    const patterns = [...examples.map(([pattern]) => pattern), ...fc.sample(generated, 3000)].filter(
-      (pattern) => findPatternProblem(pattern)?.code !== 'untranslatable',
-    );
-    const values = ['', ...'abAB1-_. ]^', 'aa', 'aA', 'a1', '11', ...examples.flatMap(([, ...both]) => both)];
-    const program = join(import.meta.dirname, '../../../../../../test/support/MatchPatterns.java');
-    const results = execFileSync('java', [program, ...values], { input: patterns.join('\n'), encoding: 'utf8' }).split(
-      '\n',
-    );
-    const evaluate = (pattern: string) =>
-      findPatternProblem(pattern) ? 'invalid' : values.map((value) => Number(matchesPattern(pattern, value))).join('');
-    expect(patterns.filter((pattern, i) => evaluate(pattern) !== results[i])).toEqual([]);
-  });
+      const generated = fc
+        .array(fc.constantFrom(...tokens, ' '), { minLength: 1, maxLength: 7 })
+        .map((each) => each.join(''));
+      const patterns = [
+        ...examples.map(([pattern]) => pattern),
+        ...(await fc.sample(generated, { numRuns: 3000 })),
+      ].filter((pattern) => findPatternProblem(pattern)?.code !== 'untranslatable');
+      const values = ['', ...'abAB1-_. ]^', 'aa', 'aA', 'a1', '11', ...examples.flatMap(([, ...both]) => both)];
+      const program = join(import.meta.dirname, '../../../../../../test/support/MatchPatterns.java');
+      const results = execFileSync('java', [program, ...values], {
+        input: patterns.join('\n'),
+        encoding: 'utf8',
+      }).split('\n');
+      const evaluate = (pattern: string) =>
+        findPatternProblem(pattern)
+          ? 'invalid'
+          : values.map((value) => Number(matchesPattern(pattern, value))).join('');
+      expect(patterns.filter((pattern, i) => evaluate(pattern) !== results[i])).toEqual([]);
+    },
+  );
 });

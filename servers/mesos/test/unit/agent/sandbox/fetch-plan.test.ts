@@ -1,5 +1,5 @@
 import { isAbsolute, join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { FetchError, planFetch } from '../../../../src/agent/sandbox/fetch-plan.ts';
 
@@ -39,11 +39,11 @@ describe('the plan of a fetch', () => {
     expect(planFetch({ value: 'lib/a' }, '/home').source).toEqual({ kind: 'file', path: '/home/lib/a' });
   });
 
-  test('never leads out of the sandbox', () => {
+  test('never leads out of the sandbox', async () => {
     const piece = fc.constantFrom('..', '.', 'a', '', 'b.tgz', '/');
     const path = fc.array(piece, { maxLength: 6 }).map((pieces) => pieces.join('/'));
     const name = fc.oneof(path, fc.string());
-    fc.assert(
+    await fc.assert(
       fc.property(name, fc.option(name, { nil: undefined }), (value, output_file) => {
         let output: string;
         try {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { evaluateProbeResult, type HealthCheckState, readHealthSettings } from '../../../../src/agent/tasks/health.ts';
 
@@ -35,8 +35,8 @@ describe('health', () => {
     expect(tell('+-', 0)).toEqual(['true', 'false kill']);
   });
 
-  test('never kills the task before that many failures in a row', () => {
-    fc.assert(
+  test('never kills the task before that many failures in a row', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: fc.constantFrom('+', '-') }), fc.integer({ min: 1, max: 5 }), (series, max) => {
         const first = tell(series, max).findIndex((told) => told.endsWith('kill'));
         if (first >= 0) expect(series.slice(first - max + 1, first + 1)).toBe('-'.repeat(max));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { addResources, containsResources, rangesOf, resourcesToState, unallocate } from '#protocols/mesos/resources';
 import type { Resource, TaskState } from '#protocols/mesos/types';
@@ -184,8 +184,8 @@ function checkBooks(cluster: MesosCluster): void {
 }
 
 describe('after any sequence of inputs', () => {
-  it('every resource of an agent is free, offered once or used once', () => {
-    fc.assert(
+  it('every resource of an agent is free, offered once or used once', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
         const world = createWorld();
         world.subscribeAgent();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { quoteShellWord } from '#support/processes/shell-quoting';
 import {
@@ -186,8 +186,8 @@ it.each<[string, string, (password: string, host: string, port: string) => strin
   ['a login', 'ORACLE_DSN', (password, host, port) => `shop/${password}@${host}${port}/shop`],
   ["mysql's options", 'The command', (password, host) => `mysql -p${quoteShellWord(password)} -h ${host}`],
   ["sqlcmd's options", 'The command', (password, host) => `sqlcmd -P ${quoteShellWord(password)} -S ${host}`],
-])('finds the host in %s with any password', (_, name, format) => {
-  fc.assert(
+])('finds the host in %s with any password', async (_, name, format) => {
+  await fc.assert(
     fc.property(passwords, hosts, ports, (password, host, port) => {
       expect(findDatabaseHosts(name, format(password, host, port))).toContain(host);
     }),
