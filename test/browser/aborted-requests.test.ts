@@ -3,7 +3,6 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Browser, BrowserContext, Page, Route } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { withResolvers } from '#support/async/promises';
 import { createHealthChecks } from '../integration/health-checks.ts';
 import { createWorkspace, type Workspace } from '../integration/workspace.ts';
 import { expectTextToAppear, newContext, noBrowser, startBrowser, writeDefinition } from './browser.ts';
@@ -49,7 +48,7 @@ describe.skipIf(noBrowser)('a console whose requests are aborted', () => {
 
   /** Holds the page's requests to Marathon during `act`, so that the page only sees the state before and after it. */
   async function runBetweenReads(act: () => Promise<unknown>): Promise<void> {
-    const ended = withResolvers<void>();
+    const ended = Promise.withResolvers<void>();
     await page.route(/\/api\/marathon\//, (route) => ended.promise.then(() => route.continue()));
     await act().finally(ended.resolve);
   }
@@ -91,7 +90,7 @@ describe.skipIf(noBrowser)('a console whose requests are aborted', () => {
   });
 
   it('shows that a delayed restart is under way, and ignores another click', async () => {
-    const delayed = withResolvers<Route>();
+    const delayed = Promise.withResolvers<Route>();
     const sent = await interceptChange(delayed.resolve);
     await openApp('delayed');
     await findButton('Restart').click();

@@ -5,7 +5,6 @@ import { connect as connectSocket, createServer } from 'node:net';
 import { basename, dirname, join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { withResolvers } from '#support/async/promises';
 import type { StatusDocument } from '../../src/cluster/status.ts';
 import { connectScript, nameserver, readOutcomes, startMockProduction } from '../support/mock-production.ts';
 import { skipped } from '../support/skipped.ts';
@@ -75,7 +74,7 @@ async function startRouterDelay(engine: OwnEngine) {
     socketPath,
     /** @returns a function that lets the router start */
     hold() {
-      const { promise, resolve } = withResolvers();
+      const { promise, resolve } = Promise.withResolvers<void>();
       released = promise;
       onTestFinished(() => resolve());
       return resolve;

@@ -2,7 +2,6 @@
 
 import { mangleRfc1123 } from '#protocols/dns/labels';
 import { dcosDomain, type LabelledPort, planVips, type Vip } from '#protocols/marathon/vips';
-import { groupBy } from '#support/values/group-by';
 import { preferHealthy, type RunningTask } from './running-tasks.ts';
 
 /** A name without its final dot, and IPv4 addresses for it. */
@@ -30,12 +29,12 @@ export function listVipNames(
   tasks: readonly RunningTask[],
   balancerAddresses: readonly string[] | undefined,
 ): NameEntry[] {
-  return [...groupBy(tasks, ({ framework }) => framework)].flatMap(([framework, frameworkTasks]) => {
+  return [...Map.groupBy(tasks, ({ framework }) => framework)].flatMap(([framework, frameworkTasks]) => {
     const taskOfPort = new Map(frameworkTasks.flatMap((task) => listPorts(task).map((port) => [port, task] as const)));
     // The balancer only knows Marathon's apps.
     const hasBalancer = balancerAddresses !== undefined && framework === 'marathon';
     const vips = planVips([...taskOfPort.keys()], { hasBalancer, framework });
-    return [...groupBy(vips.filter(hasName), ({ host }) => host)].map(([host, vipsOfName]): NameEntry => {
+    return [...Map.groupBy(vips.filter(hasName), ({ host }) => host)].map(([host, vipsOfName]): NameEntry => {
       const servedVips = vipsOfName.filter(({ route }) => route.via !== 'none');
       const route = servedVips[0]?.route;
       if (route?.via === 'balancer') return [host, balancerAddresses ?? []];

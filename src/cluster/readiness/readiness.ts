@@ -3,7 +3,6 @@
 // polling covers lost events.
 
 import { type Component, components, componentTable } from '#protocols/devcluster/components';
-import { withResolvers } from '#support/async/promises';
 import { createScope } from '#support/async/scope';
 import { trace } from '#support/logging/trace';
 import type { Health } from '../../components/definition.ts';
@@ -39,7 +38,7 @@ const listedAgentTimeoutMs = 500;
 
 /** Starts to wait for the services. All timers and probes end when there is a result. */
 export function awaitReady(options: ReadinessOptions): Readiness {
-  const { promise: result, resolve, reject } = withResolvers<ReadinessResult>();
+  const { promise: result, resolve, reject } = Promise.withResolvers<ReadinessResult>();
   const { signal, eventsOnlyMs } = options;
   const scope = createScope();
   const checks = createChecks(options);

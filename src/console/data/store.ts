@@ -11,7 +11,6 @@ import type { ConsoleCluster } from '#protocols/devcluster/console';
 import type { PodStatus, QueuePodItem } from '#protocols/marathon/pods';
 import type { AppInfo, DeploymentInfo, QueueItem } from '#protocols/marathon/types';
 import { definitionOf, listAffectedIds, type Workload } from '#protocols/marathon/workload';
-import { groupBy } from '#support/values/group-by';
 import { diagnoseWorkloads } from '../../features/app-state/diagnose.ts';
 import { listNodeCapacities } from '../../features/diagnosis/capacity.ts';
 import type { Diagnosis } from '../../features/diagnosis/diagnose.ts';
@@ -63,7 +62,7 @@ export const frameworkId = signal<string | undefined>(undefined);
 const marathonDiagnoses = signal<ReadonlyMap<string, TimedDiagnosis>>(new Map());
 /** The incidents that incidents.ts has found last, oldest first. */
 export const allIncidents = signal<readonly Incident[]>([]);
-export const incidents = computed(() => groupBy(allIncidents.value, ({ app }) => app));
+export const incidents = computed(() => Map.groupBy(allIncidents.value, ({ app }) => app));
 /** Whether the apps have been read at least once. */
 export const loaded = signal(false);
 export const clusterChanges = signal<readonly (ClusterChange & { at: number })[]>([]);

@@ -2,7 +2,6 @@ import type { ActivityEntry, ChangeActivity } from '#protocols/marathon/activity
 import type { AppInfo, DeploymentActionName, DeploymentInfo, MarathonEvent } from '#protocols/marathon/types';
 import { isCurrent, listAffectedIds } from '#protocols/marathon/workload';
 import { compareText } from '#support/values/compare';
-import { groupBy } from '#support/values/group-by';
 import { type ActivityText, describeChange } from '../../features/activity/text.ts';
 
 const verbs: Readonly<Record<DeploymentActionName, string>> = {
@@ -70,7 +69,7 @@ export function toEndedDeployment(event: MarathonEvent): EndedDeployment | undef
 /** Lists the ended deployments in Marathon's activity log, oldest first. The outcomes are those of Activity. */
 export function listEndedDeployments(entries: readonly ActivityEntry[]): EndedDeployment[] {
   const changes = entries.flatMap((entry) => ('endedAt' in entry && entry.deployment ? entry : []));
-  return [...groupBy(changes, ({ deployment = '' }) => deployment)]
+  return [...Map.groupBy(changes, ({ deployment = '' }) => deployment)]
     .map(([id, own]) => ({
       id,
       at: own[0]?.endedAt ?? '',

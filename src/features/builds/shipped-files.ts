@@ -4,7 +4,6 @@ import { lstat, mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, posix } from 'node:path';
 import { fallBackTo } from '#support/ignored-errors';
-import { groupBy } from '#support/values/group-by';
 import { listContextFiles, listIgnored, readText } from './build-inputs.ts';
 import { baseWorkdir } from './dockerfile-syntax.ts';
 import { findOutermost } from './ignored-inputs.ts';
@@ -29,7 +28,7 @@ export async function listUnnamedIgnoredPaths(image: BuiltImage, signal: AbortSi
   const copied = await traceIgnoredFiles(image);
   const isCertain = createCertaintyTest(image);
   const certain = new Set(copied.filter(isCertain).map(({ root }) => root));
-  const doubtful = groupBy(
+  const doubtful = Map.groupBy(
     copied.filter(({ root }) => !certain.has(root)),
     ({ root }) => root,
   );

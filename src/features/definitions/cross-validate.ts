@@ -13,7 +13,6 @@ import {
 } from '#protocols/marathon/definition/path-id';
 import type { GroupInfo } from '#protocols/marathon/types';
 import { DevclusterError } from '#support/errors';
-import { groupBy } from '#support/values/group-by';
 import { allApps, type Definitions, isPod } from './definition.ts';
 import { listRemovedByGroup } from './group-removals.ts';
 import type { GroupShape } from './shape.ts';
@@ -204,7 +203,7 @@ export function findGroup(root: Partial<GroupInfo>, id: string): Partial<GroupIn
  */
 function findCycle({ specs, groups }: Tree): string[] {
   const memberIds = [...specs.keys(), ...groups.keys()].filter((id) => id !== rootPath);
-  const members = groupBy(memberIds, parentOf);
+  const members = Map.groupBy(memberIds, parentOf);
   /** An app inherits the dependencies of its groups, and a group depends on all its members. */
   const needsOf = (id: string): readonly string[] => {
     const own = specs.get(id);

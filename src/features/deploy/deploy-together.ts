@@ -2,7 +2,6 @@
 
 import { toAbsoluteId } from '#protocols/marathon/definition/path-id';
 import { DevclusterError, withOutcome } from '#support/errors';
-import { groupBy } from '#support/values/group-by';
 import type { Preparation } from '../../config/types.ts';
 import type { OperationContext } from '../context.ts';
 import type { LocalSettings } from '../definitions/local-settings.ts';
@@ -66,7 +65,7 @@ async function reopenJobs(
   { definitions, local }: TogetherRequest,
 ): Promise<Preparation[]> {
   const repeated: Preparation[] = [];
-  for (const [id, items] of groupBy(local.prepare ?? [], ({ app }) => toAbsoluteId(app))) {
+  for (const [id, items] of Map.groupBy(local.prepare ?? [], ({ app }) => toAbsoluteId(app))) {
     const record = openPrepareRecord(context, destination, id);
     const hasSucceeded = await record.readSuccess(items.map(({ run }) => run));
     if (hasSucceeded && listAppsBeforeJob(definitions, id, local).length === 0) continue;

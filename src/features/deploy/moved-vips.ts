@@ -8,7 +8,6 @@ import { graceMs, withDeadline } from '#support/async/deadline';
 import { adaptCommands } from '#support/command-lines';
 import { fallBackTo } from '#support/ignored-errors';
 import { selectClosestAddress } from '#support/net/closest-address';
-import { groupBy } from '#support/values/group-by';
 import { chooseWording } from '#support/wording';
 import { fetchAppsAndPods } from '../../clients/workloads.ts';
 import type { ClusterConfig } from '../../config/types.ts';
@@ -46,7 +45,7 @@ async function fetchSnapshot(marathon: Destination['marathon']) {
 
 function describeMovedVips(before: Snapshot, after: Snapshot, config: ClusterConfig): string[] {
   const all = planVips(before.definitions.flatMap(listLabelledPorts), { hasBalancer: config.loadBalancer === true });
-  return [...groupBy(all, ({ host }) => host)].flatMap(([name, vips]) => {
+  return [...Map.groupBy(all, ({ host }) => host)].flatMap(([name, vips]) => {
     if (!name.endsWith(dcosDomain) || vips.some(({ route }) => route.via === 'balancer')) return [];
     const owners = vips.flatMap(({ backends }) => backends.map(({ owner }) => owner));
     const isAtAgent = vips.some(({ route }) => route.via === 'dns' && route.address === 'agent');

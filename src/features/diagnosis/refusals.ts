@@ -4,7 +4,7 @@ import { type RefusedConnection, type SuspectTask, unresolvedPort } from '#proto
 import { hostnameOf } from '#protocols/marathon/definition/path-id';
 import { definitionOf, isPodStatus, listInstances, type Workload } from '#protocols/marathon/workload';
 import { maskSecrets } from '#support/secrets/mask';
-import { groupBy, uniqueBy } from '#support/values/group-by';
+import { uniqueBy } from '#support/values/group-by';
 import { listSecretsOf } from './masking.ts';
 import { isHostIn } from './name-mentions.ts';
 import type { Refusal } from './refusal-text.ts';
@@ -42,7 +42,7 @@ function attributeConnections(all: readonly RefusedConnection[], workloads: read
   const connections = all.filter((connection) => !isLookupOfApp(connection, workloads));
   if (connections.length === 0) return [];
   const texts = new Map(workloads.map((each) => [each.id, JSON.stringify(definitionOf(each)).toLowerCase()]));
-  return [...groupBy(connections, ({ host, port }) => `${host} ${port}`).values()].flatMap((group) => {
+  return [...Map.groupBy(connections, ({ host, port }) => `${host} ${port}`).values()].flatMap((group) => {
     const { host, port } = group[0]!;
     const mentions = new Map([...texts].map(([id, text]) => [id, mentionsDestination(text, host, port)]));
     const ownerLists = uniqueBy(
@@ -87,7 +87,7 @@ function narrowSuspects(
 }
 
 function mergeRefusals(refusals: readonly Refusal[], context: RefusalContext): Refusal[] {
-  return [...groupBy(refusals, ({ owner, host, port }) => `${owner} ${host} ${port}`).values()]
+  return [...Map.groupBy(refusals, ({ owner, host, port }) => `${owner} ${host} ${port}`).values()]
     .map((group) => maskHost(mergeGroup(group), context))
     .sort((a, b) => a.firstAt - b.firstAt);
 }

@@ -15,7 +15,7 @@ import {
   type TaskStatus,
 } from '#protocols/mesos/types';
 import { graceMs, withDeadline } from '#support/async/deadline';
-import { untilAborted, withResolvers } from '#support/async/promises';
+import { untilAborted } from '#support/async/promises';
 import { retry, sleep } from '#support/async/retry';
 import { adaptCommands, verbatim } from '#support/command-lines';
 import { DevclusterError, messageOf } from '#support/errors';
@@ -247,8 +247,8 @@ function startJob(
   user: string,
   { unreachableTimeoutMs = failoverSeconds * 1000, orphanSeconds = 0, onWaiting }: JobOptions,
 ): RunningJob {
-  const started = withResolvers<StartedJob>();
-  const ended = withResolvers<TaskStatus>();
+  const started = Promise.withResolvers<StartedJob>();
+  const ended = Promise.withResolvers<TaskStatus>();
   // Either may be rejected while nobody awaits it.
   for (const { promise } of [started, ended]) promise.catch(() => {});
   let frameworkId: string | undefined;

@@ -5,7 +5,6 @@
 import { countDesiredInstances, type Workload } from '#protocols/marathon/workload';
 import { fallBackTo, publishIgnoredError } from '#support/ignored-errors';
 import type { Progress } from '#support/logging/progress';
-import { groupBy } from '#support/values/group-by';
 import { type DeployedDefinitions, fetchWorkloads } from '../../clients/workloads.ts';
 import { runsUpstream } from '../../topology/services.ts';
 import { readInstanceCount } from '../definitions/definition.ts';
@@ -115,7 +114,7 @@ async function warnOfReplacements(check: RiskCheck, find: () => Promise<Replacem
   // `--watch` hides the messages of a replaced save, so the warning is left to the next one.
   if (check.signal?.aborted) return;
   // Another deployment of the same command may have warned meanwhile.
-  for (const apps of groupBy(found.filter(isNew), ({ risk, occasion }) => `${risk} ${occasion}`).values()) {
+  for (const apps of Map.groupBy(found.filter(isNew), ({ risk, occasion }) => `${risk} ${occasion}`).values()) {
     const ids = apps.map(({ id }) => id);
     const { risk, occasion } = apps[0]!;
     for (const id of ids) appsAtRisk.add(id);

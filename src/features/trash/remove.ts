@@ -14,7 +14,6 @@ import {
   removeKeepingData,
 } from '#protocols/operations/upstream-removal';
 import { graceMs, withDeadline } from '#support/async/deadline';
-import { withResolvers } from '#support/async/promises';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError, messageOf, withOutcome } from '#support/errors';
 import { fallBackTo } from '#support/ignored-errors';
@@ -80,7 +79,7 @@ export async function runRemoval(
   const before = options.rollback ? await fetchDeployedDefinitions(destination.marathon) : [];
   const apps = await findAppsToStop(run, request.roots, losses);
   const stoppedApps = new Map([...before].filter(([id]) => apps.some((app) => app.id === id)));
-  const accepted = withResolvers<void>();
+  const accepted = Promise.withResolvers<void>();
   const deployment = { ...request.deployment, stoppedApps, rollbackTimeoutSeconds: options.timeoutSeconds };
   const removing = removeKeepingData(createEffects(run), apps, (track) => {
     // Once Marathon has stored the change, the apps are removed, even if the rest of it fails.

@@ -1,5 +1,4 @@
 import type Docker from 'dockerode';
-import { withResolvers } from '#support/async/promises';
 import { noProgress, type Progress } from '#support/logging/progress';
 import { migrateAgentFolder } from '../../compatibility/agent-folder.ts';
 import { routerName } from '../../components/docker-names.ts';
@@ -148,7 +147,7 @@ function startHolder(
   const { name } = spec;
   const startingHolder = holders.get(name);
   if (startingHolder) return startingHolder;
-  const { promise: made, resolve: onMade } = withResolvers();
+  const { promise: made, resolve: onMade } = Promise.withResolvers<void>();
   const started = engine
     .with((docker) => startContainer(docker, spec, expectedExits, { onMade }))
     .finally(() => {

@@ -1,4 +1,3 @@
-import { withResolvers } from '#support/async/promises';
 import type { Scope } from '#support/async/scope';
 import { messageOf } from '#support/errors';
 import type { Logger } from '#support/logging/logger';
@@ -61,8 +60,8 @@ export interface Lifecycle {
 }
 
 export function createLifecycle(scope: Scope, log: Logger): Lifecycle {
-  const ready = withResolvers();
-  const exited = withResolvers<ServiceExit>();
+  const ready = Promise.withResolvers<void>();
+  const exited = Promise.withResolvers<ServiceExit>();
   return {
     service: { exited: exited.promise, ready: ready.promise, stop: () => scope.close() },
     markReady: ready.resolve,

@@ -3,7 +3,6 @@ import { randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { isIP } from 'node:net';
 import type { Answer, RecordType } from 'dns-packet';
-import { withResolvers } from '#support/async/promises';
 import { DevclusterError, valueOr } from '#support/errors';
 import { connectToServer } from '#support/net/known-servers';
 import type { ServerAddress } from '#support/net/server-address';
@@ -46,7 +45,7 @@ export async function queryDns(
   const edns = { type: 'OPT', name: '.', udpPayloadSize: 1232, options: [{ code: optionCode, data: Buffer.alloc(0) }] };
   const additionals = optionCode === undefined ? [] : [edns as unknown as Answer];
   const query = encode({ type: 'query', id, flags: RECURSION_DESIRED, questions: [{ type, name }], additionals });
-  const { promise, resolve, reject } = withResolvers<DnsReply>();
+  const { promise, resolve, reject } = Promise.withResolvers<DnsReply>();
   const onError = (cause?: unknown) => {
     const message = `No DNS answer from ${server.host}:${server.port} for ${name} ${type}`;
     const hint = `See ${nameStatusCommand()} for the state of mesos-dns.`;

@@ -5,7 +5,6 @@
  * A VIP is a DNS record, and so moves with its tasks. An address of its own would need root for local processes,
  * NET_ADMIN for a node's container, or else a container for each VIP, with a controller that survives a node.
  */
-import { groupBy } from '#support/values/group-by';
 import { mangleDomain, mangleRfc1123 } from '../dns/labels.ts';
 import { usesHostNetwork } from './definition/normalize.ts';
 import type { PodDefinition } from './pods.ts';
@@ -126,7 +125,7 @@ export function planVips(ports: readonly LabelledPort[], options: VipOptions): V
   const translated = vipsPerName.filter((vips) => isNamed(vips[0]!) && !findDirectRoute(vips)).flat();
   const usage = {
     taken: new Set([...reservedPorts, ...(options.takenPorts ?? [])]),
-    translated: groupBy(translated, ({ port }) => port),
+    translated: Map.groupBy(translated, ({ port }) => port),
   };
   return vipsPerName.flatMap((vips): Vip[] => {
     if (!isNamed(vips[0]!))

@@ -6,7 +6,6 @@
  */
 
 import { splitList } from '#support/text/split-list';
-import { groupBy } from '#support/values/group-by';
 import { attributeValue } from './attributes.ts';
 import { formatRanges, mergeRanges, parseRanges, subtractRanges } from './ranges.ts';
 import type { ReservationInfo, Resource, ValueRange } from './types.ts';
@@ -264,7 +263,7 @@ export function offerableTo(role: string, resources: readonly Resource[]): Resou
 
 /** Reserved resources by the role they are reserved for. */
 export function reservationsByRole(resources: readonly Resource[]): Map<string, Resource[]> {
-  return groupBy(resources.filter(isReserved), reservedFor);
+  return Map.groupBy(resources.filter(isReserved), reservedFor);
 }
 
 export function unreservedOf(resources: readonly Resource[]): Resource[] {

@@ -1,5 +1,4 @@
 import { coalesce } from '#support/async/coalesce';
-import { withResolvers } from '#support/async/promises';
 import type { Logger } from '#support/logging/logger';
 import type { Cancel } from '#support/time/clock';
 import { childPath, sortBySequence } from './children.ts';
@@ -55,7 +54,7 @@ export function createContender(options: ContenderOptions): Contender {
   /** Whether a create whose reply was lost may have succeeded in this session. */
   let maybeJoined = false;
   let closed = false;
-  const firstMembership = withResolvers<Membership>();
+  const firstMembership = Promise.withResolvers<Membership>();
   const pathOfChild = (name: string) => childPath(path, name);
 
   const setMembership = (next: Membership | undefined) => {

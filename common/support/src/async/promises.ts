@@ -7,21 +7,6 @@ export async function settleAll<T>(promises: readonly Promise<T>[]): Promise<T[]
   });
 }
 
-export interface Resolvers<T> {
-  readonly promise: Promise<T>;
-  resolve(value: T): void;
-  reject(reason: unknown): void;
-}
-
-/** A promise with its functions, like `Promise.withResolvers` of newer Node.js. */
-export function withResolvers<T = void>(): Resolvers<T> {
-  let resolvers!: Omit<Resolvers<T>, 'promise'>;
-  const promise = new Promise<T>((resolve, reject) => {
-    resolvers = { resolve, reject };
-  });
-  return { promise, ...resolvers };
-}
-
 /** An event for one waiter. `set` wakes the waiter; if nobody waits, the next `wait` returns at once. */
 export interface AutoResetEvent {
   set(): void;

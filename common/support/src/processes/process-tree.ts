@@ -1,7 +1,6 @@
 // Finds all processes that belong to a task or a node, even those that have left their parent. Such processes are
 // recognised by a tag: the value of an environment variable that they inherited.
 import { closeSync, openSync, readdirSync, readSync } from 'node:fs';
-import { groupBy } from '../values/group-by.ts';
 import { formatStatPath, type ProcessIdentity, type ProcessStat, parseStat } from './process.ts';
 import { lsof, parsePsTable, ps, psTableArguments } from './ps.ts';
 
@@ -191,7 +190,7 @@ export function findTreeMembers<P extends TaggedProcess>(table: readonly P[], ro
     leaderPids.has(session) ||
     (tag !== undefined && roots.tagged?.(tag));
   const members = new Set(table.filter(belongsToRoots));
-  const children = groupBy(table, ({ parent }) => parent);
+  const children = Map.groupBy(table, ({ parent }) => parent);
   // Iterating over a Set includes elements that are added on the way, so this ends when there are no new descendants.
   for (const member of members) for (const child of children.get(member.pid) ?? []) members.add(child);
   return [...members];

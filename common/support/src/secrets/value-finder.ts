@@ -1,6 +1,5 @@
 // Finds any number of values in one pass over a text, by the algorithm of Aho and Corasick. The automaton is built while
 // texts are read, since most texts only visit a few of its states.
-import { groupBy } from '../values/group-by.ts';
 import type { Span } from './spans.ts';
 
 /** Returns the parts of a text that the values cover, in order. Occurrences that overlap are one span. */
@@ -55,7 +54,7 @@ function findChild(state: State, code: number): State | undefined {
 
 function createChildren({ length, values }: State): Map<number, State> {
   const longer = values.filter((value) => value.length > length);
-  const groups = groupBy(longer, (value) => value.charCodeAt(length));
+  const groups = Map.groupBy(longer, (value) => value.charCodeAt(length));
   return new Map([...groups].map(([code, group]) => [code, createState(length + 1, group)]));
 }
 

@@ -1,9 +1,4 @@
-/** Like `Map.groupBy`, which Node.js 20 lacks. */
-export function groupBy<T, K>(items: Iterable<T>, keyOf: (item: T) => K): Map<K, T[]> {
-  return groupByEach(items, (item) => [keyOf(item)]);
-}
-
-/** Like {@link groupBy}, but an item has any number of keys, and joins the group of each. */
+/** Like `Map.groupBy`, but an item has any number of keys, and joins the group of each. */
 export function groupByEach<T, K>(items: Iterable<T>, keysOf: (item: T) => readonly K[]): Map<K, T[]> {
   const groups = new Map<K, T[]>();
   for (const item of items) {
@@ -18,5 +13,5 @@ export function groupByEach<T, K>(items: Iterable<T>, keysOf: (item: T) => reado
 
 /** Keeps the first item of each key. */
 export function uniqueBy<T>(items: Iterable<T>, keyOf: (item: T) => unknown): T[] {
-  return [...groupBy(items, keyOf).values()].map(([first]) => first!);
+  return [...Map.groupBy(items, keyOf).values()].map(([first]) => first!);
 }

@@ -3,7 +3,6 @@
 import { acceptsValue, attributeText } from '#protocols/marathon/constraint-values';
 import type { Constraint } from '#protocols/marathon/types';
 import type { Offer } from '#protocols/mesos/types';
-import { groupBy } from '#support/values/group-by';
 import type { Instance, Placement } from './instance.ts';
 
 const wholeNumber = /^[+-]?\d{1,10}$/;
@@ -123,7 +122,7 @@ export function selectToKeepEven(
   const distributions = constraints
     .filter(([, operator]) => operator === 'GROUP_BY')
     .map(([field]): Groups => {
-      const groups = groupBy(instances, ({ placement }) => placement && fieldValue(placement, field));
+      const groups = Map.groupBy(instances, ({ placement }) => placement && fieldValue(placement, field));
       return [...groups.values()];
     });
   if (distributions.length === 0) return [];

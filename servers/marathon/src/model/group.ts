@@ -8,7 +8,6 @@ import { checkRoles } from '#protocols/marathon/definition/validate';
 import type { PodDefinition } from '#protocols/marathon/pods';
 import type { AppDefinition, FieldErrors, PathId, Timestamp } from '#protocols/marathon/types';
 import { byId } from '#support/values/compare';
-import { groupBy } from '#support/values/group-by';
 import { dependencyLevels } from './dependencies.ts';
 import { isApp, isPod, type RunSpec } from './run-spec.ts';
 import { type Group, specsOf } from './tree.ts';
@@ -33,7 +32,7 @@ const get = <T>(members: Readonly<Record<string, T>>, id: string): T | undefined
 
 export function getGroup(root: Group, id: PathId): Group | undefined {
   let at: Group | undefined = root;
-  for (let end = 0; at && end < id.length && id !== rootPath; ) {
+  for (let end = 0; at && end < id.length && id !== rootPath;) {
     const slash = id.indexOf('/', end + 1);
     end = slash === -1 ? id.length : slash;
     at = get(at.groups, id.slice(0, end));
@@ -186,7 +185,7 @@ export function withPods({ pods: _, ...group }: Group, pods: Readonly<Record<Pat
  * removed. All groups get the version.
  */
 export function putApps(root: Group, specs: readonly RunSpec[], version: Timestamp, enforceNew = false): Group {
-  const byParent = groupBy(specs, ({ id }) => parentOf(id));
+  const byParent = Map.groupBy(specs, ({ id }) => parentOf(id));
   let result = root;
   for (const [id, siblings] of byParent) {
     const group = getGroup(result, id) ?? emptyGroup(id, version, enforceNew);

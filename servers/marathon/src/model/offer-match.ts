@@ -5,7 +5,6 @@ import { type OfferDeclineReason, offerDeclineReasons } from '#protocols/maratho
 import { subtractRanges } from '#protocols/mesos/ranges';
 import { anyRole, roundScalar } from '#protocols/mesos/resources';
 import type { Offer, Resource } from '#protocols/mesos/types';
-import { groupBy } from '#support/values/group-by';
 import { meetsConstraint, placementOf } from './constraints.ts';
 import { type Instance, isScheduledOrTerminal, type Placement } from './instance.ts';
 import { portResources, takePorts } from './port-match.ts';
@@ -246,7 +245,7 @@ function keyOf({ scalar: _s, ranges: _r, set: _i, ...rest }: Resource): string {
 /** The offer without the resources of a match, for further instances. */
 export function remainingOffer(offer: Offer, match: OfferMatch): Offer {
   const copies = match.resources.map((resource) => ({ ...resource }));
-  const taken = groupBy(copies, keyOf);
+  const taken = Map.groupBy(copies, keyOf);
   const takenPorts = match.resources.filter(({ name }) => name === 'ports');
   const resources = offer.resources.flatMap((resource): Resource[] => {
     // An offer may list a port for several roles, but only one task can listen on it.

@@ -2,7 +2,6 @@
 
 import { mergeRanges } from '#protocols/mesos/ranges';
 import type { Resource } from '#protocols/mesos/types';
-import { groupBy } from '#support/values/group-by';
 import { shuffle } from '#support/values/shuffle';
 
 interface PortRange {
@@ -99,7 +98,7 @@ export function takePorts(
 /** The ports as resources of their offer. */
 export function portResources(ports: readonly (OfferedPort | undefined)[]): Resource[] {
   const takenPorts = ports.filter((offered) => offered !== undefined);
-  const bySource = groupBy(takenPorts, ({ resource }) => resource);
+  const bySource = Map.groupBy(takenPorts, ({ resource }) => resource);
   return [...bySource].map(([resource, taken]) => ({
     ...resource,
     ranges: { range: mergeRanges(taken.map(({ port }) => ({ begin: port, end: port }))) },

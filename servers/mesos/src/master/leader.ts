@@ -9,7 +9,6 @@ import { type Encoding, jsonEncoding } from '#protocols/mesos/api-content';
 import { fromJson } from '#protocols/mesos/json-form';
 import { openRecordStream, type RecordStream } from '#protocols/mesos/record-stream';
 import type { MasterInfo } from '#protocols/mesos/types';
-import { withResolvers } from '#support/async/promises';
 import { messageOf, valueOr } from '#support/errors';
 import type { Logger } from '#support/logging/logger';
 import type { Cancel, Clock } from '#support/time/clock';
@@ -263,7 +262,7 @@ function handleFrameworkStreamClosed(leader: LeadingMaster, frameworkId: string,
 export function connectAgent(leader: LeadingMaster, subscription: AgentSubscription, response: ServerResponse): void {
   const { cluster, subscribers, options } = leader;
   let agentId: string | undefined;
-  const registryWrite = withResolvers();
+  const registryWrite = Promise.withResolvers<void>();
   const open: OpenStream = (id, onClose) =>
     delayStreamUntil(
       openRecordStream(response, jsonEncoding, { [agentStreamHeader]: id }, onClose),

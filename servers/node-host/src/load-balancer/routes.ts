@@ -8,7 +8,7 @@ import { balancerPorts } from '#protocols/marathon-lb/addresses';
 import { type BalancerService, comparePrecedence, listBalancerServices } from '#protocols/marathon-lb/services';
 import type { BalancerSettings } from '#protocols/marathon-lb/settings';
 import { messageOf } from '#support/errors';
-import { groupBy, groupByEach } from '#support/values/group-by';
+import { groupByEach } from '#support/values/group-by';
 import type { ServingTask } from '../proxies/request-log.ts';
 import { type BackendTask, readTasks, type Workloads } from './tasks.ts';
 
@@ -85,7 +85,7 @@ export function buildRoutes(workloads: Workloads, settings: RouteSettings, previ
 
 function combineRoutes(workloads: Workloads, settings: RouteSettings, previous: Routes | undefined): Routes {
   const tasks = readTasks(workloads, previous?.tasks ?? new Map(), settings.reachesContainers);
-  const byOwner = groupBy([...tasks.values()], ({ owner }) => owner);
+  const byOwner = Map.groupBy([...tasks.values()], ({ owner }) => owner);
   const services = workloads.apps
     .flatMap(listBalancerServices)
     .sort((a, b) => Number(a.appId > b.appId) - Number(a.appId < b.appId) || a.port - b.port)
@@ -94,7 +94,7 @@ function combineRoutes(workloads: Workloads, settings: RouteSettings, previous: 
       return { key: `${appId}:${index}`, name: appId, service, ...listInstances([{ owner: appId, index }], byOwner) };
     });
   const withPorts = services.filter(({ service }) => service.opensPort && service.port > 0);
-  const servicesByPort = groupBy(withPorts, ({ service }) => service.port);
+  const servicesByPort = Map.groupBy(withPorts, ({ service }) => service.port);
   const vips = settings.servesVips ? buildVipBackends(workloads, byOwner, [...servicesByPort.keys()]) : [];
   const vipHosts = vips.flatMap(([port, backend]) => (port === balancerPorts.http ? [asVirtualHost(backend)] : []));
   const vipPorts = vips.filter(([port]) => port !== balancerPorts.http);

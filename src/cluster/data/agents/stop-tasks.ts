@@ -4,11 +4,9 @@ import { parseTaskId } from '#protocols/devcluster/console-activity';
 import { describeForcedKill } from '#protocols/devcluster/graceful-stops';
 import { readMesosFlag } from '#protocols/mesos/read-flag';
 import { settlesWithin } from '#support/async/deadline';
-import { withResolvers } from '#support/async/promises';
 import { valueOr } from '#support/errors';
 import { parseDuration } from '#support/processes/server-flags';
 import { runSteps, type StepDefinition } from '#support/steps/run-steps';
-import { groupBy } from '#support/values/group-by';
 import type { TaskStop, TaskStopResult } from '../../../runtime/task-stops.ts';
 import { servicesOf } from '../../../topology/services.ts';
 import type { NodePlan } from '../../../topology/types.ts';
@@ -28,7 +26,7 @@ export async function stopTasksAndReport(
 ): Promise<void> {
   if (tasks.length === 0 || !runtime.taskStopper) return;
   const volumeTasks = tasks.filter(hasVolume);
-  const pending = new Map(volumeTasks.map((task) => [task.id, { ...task, end: withResolvers<boolean>() }]));
+  const pending = new Map(volumeTasks.map((task) => [task.id, { ...task, end: Promise.withResolvers<boolean>() }]));
   const warnings = new Set<string>();
   const onEnded = ({ id, wasKilled }: TaskStopResult) => {
     const task = pending.get(id);
@@ -42,7 +40,7 @@ export async function stopTasksAndReport(
   const request = { workDir: node.agentDir, tasks, keepsContainers, onEnded };
   const allEnded = runtime.taskStopper.stopTasks(plan, node, request);
   if (!(await settlesWithin(allEnded, quietMs))) {
-    const workloads = groupBy([...pending.values()], ({ id }) => findWorkload(id).id);
+    const workloads = Map.groupBy([...pending.values()], ({ id }) => findWorkload(id).id);
     const steps = [...workloads].map(
       ([id, ownTasks]): StepDefinition => ({
         title: `Stopping ${id} on ${node.name}`,

@@ -3,7 +3,6 @@ import { createHash } from 'node:crypto';
 import { existsSync, realpathSync } from 'node:fs';
 import { join, posix, relative } from 'node:path';
 import { valueOr } from '#support/errors';
-import { groupBy } from '#support/values/group-by';
 import type { Build } from '../../../config/types.ts';
 import { addFiles } from '../../checkout/file-hashes.ts';
 import { type RepositoryCommand, runRepositoryCommand } from '../../checkout/repository-command.ts';
@@ -34,12 +33,12 @@ export async function runBeforeCommands(
   const errors = new Map<string, unknown>();
   const savers: (() => Promise<unknown>)[] = [];
   const steps = [
-    ...groupBy(
+    ...Map.groupBy(
       builds.filter(({ before }) => before !== undefined),
       ({ before }) => before!,
     ),
   ];
-  const reactors = groupBy(steps, ([command]) => omitModule(command));
+  const reactors = Map.groupBy(steps, ([command]) => omitModule(command));
   const states = new Map<string, OutputState>();
   for (const [command, items] of steps) {
     // Maven rebuilds the modules that a module needs, so their outputs are judged as they were before its first run.

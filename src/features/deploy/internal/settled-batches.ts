@@ -4,7 +4,6 @@
 import { toAbsoluteId } from '#protocols/marathon/definition/path-id';
 import { fallBackTo } from '#support/ignored-errors';
 import type { Progress, Step } from '#support/logging/progress';
-import { groupBy } from '#support/values/group-by';
 import { isFullyRunning } from '../../app-state/counts.ts';
 import type { Batch } from '../../definitions/deployment-order.ts';
 import type { Deployed } from '../../rollout/run-deployment.ts';
@@ -19,7 +18,7 @@ export async function groupSettledBatches(
   batches: readonly Batch[],
 ): Promise<Batch[][]> {
   const appsWithJobs = request.local?.prepare?.map(({ app }) => toAbsoluteId(app)) ?? [];
-  const changes = groupBy(request.changes ?? [], ({ id }) => id);
+  const changes = Map.groupBy(request.changes ?? [], ({ id }) => id);
   const isKept = ({ id }: { id: string }) => {
     const [planned, redefined] = changes.get(id) ?? [];
     return planned?.change === 'none' && planned.action.kind === 'keep' && !redefined && !appsWithJobs.includes(id);

@@ -3,7 +3,6 @@
 import type { FailedRequests, FailureSpan, GatewayFailure } from '#protocols/devcluster/failed-requests';
 import { findCoveringStop, type InterimStop } from '#protocols/marathon/interim-stops';
 import { countDesiredInstances, isPodStatus, shortId, type Workload } from '#protocols/marathon/workload';
-import { groupBy } from '#support/values/group-by';
 import { describeStop } from '../../diagnosis/expected.ts';
 import type { Incident } from '../types.ts';
 import { toIdPart } from './id-part.ts';
@@ -51,7 +50,7 @@ export function findRequestIncidents(
     return taskIds.has(taskId) || (!mayComeFromStop && instanceIds.has(shortId(taskId)) && firstAt >= changedAt);
   });
   const occurrences = own.flatMap((failure) => listOccurrences(failure, workload.id, stops));
-  return [...groupBy(occurrences, toIncidentId)].map(([id, group]) => toIncident(id, group, workload));
+  return [...Map.groupBy(occurrences, toIncidentId)].map(([id, group]) => toIncident(id, group, workload));
 }
 
 function listOccurrences(failure: FailedRequests, app: string, stops: readonly InterimStop[]): Occurrence[] {

@@ -1,6 +1,5 @@
 // Proposes the goal of Maven that creates an output. Its path is relative to the module's folder.
 import { basename, dirname, join, relative } from 'node:path';
-import { groupBy } from '#support/values/group-by';
 import {
   collectModules,
   findWrapper,
@@ -28,7 +27,7 @@ const readPom = memoize((project, folder) => parsePom(project.read(folder, 'pom.
 
 const indexModules = memoize((project) => {
   const folders = project.files.filter((file) => basename(file) === 'pom.xml').map(dirname);
-  return groupBy(folders, (folder) => readPom(project, folder).id ?? '');
+  return Map.groupBy(folders, (folder) => readPom(project, folder).id ?? '');
 });
 
 const readReactor = memoize((project, root) => {

@@ -4,7 +4,6 @@
 // from a fixed list. A step gets `inputs` only if all that it reads can be listed, since an incomplete list would skip
 // a needed build. A step never cleans a folder that has files which it won't write again.
 import { basename, dirname, join, relative } from 'node:path';
-import { groupBy } from '#support/values/group-by';
 import { listSources } from '../../builds/dockerfile-syntax.ts';
 import { parsePathRule } from '../../builds/path-rules.ts';
 import { listPrecedingScripts, proposeGoGoal, proposeNpmGoal } from './compile-goals.ts';
@@ -50,7 +49,7 @@ export function proposeCompileSteps(
   const listWritten = (file: string) => tools.get(basename(file))?.written.map((name) => join(dirname(file), name));
   const outputs = goals.flat().map(({ output }) => output);
   const written = [...project.files.flatMap((file) => listWritten(file) ?? []), ...outputs];
-  const writtenBelow = groupBy(
+  const writtenBelow = Map.groupBy(
     written.flatMap((path) =>
       walkUp(path)
         .slice(1)
@@ -59,7 +58,7 @@ export function proposeCompileSteps(
     ({ folder }) => folder,
   );
   const listWrittenBelow = (folder: string) => writtenBelow.get(folder)?.map(({ path }) => path) ?? [];
-  const scriptsByContext = groupBy(scripts, ({ context }) => context);
+  const scriptsByContext = Map.groupBy(scripts, ({ context }) => context);
   return matches.map(({ build, missing }, i) => {
     if (goals[i]!.length > 0) return combineGoals(project, goals[i]!, listWrittenBelow);
     const script = missing[0] && scriptsByContext.get(join(build.context ?? '.', '/'))?.[0];
@@ -96,7 +95,7 @@ function combineGoals(
   const hasInputs = goals.every((goal) => goal.inputs) && lists.every(({ length }) => length <= maxExceptions);
   const exceptions = hasInputs ? listOutermost(new Set(lists.flat())) : [];
   // A command that creates several outputs runs once, after all of them have been removed.
-  const commands = [...groupBy(goals, (goal) => formatCommand({ ...goal, stale: [] })).values()].map((same) =>
+  const commands = [...Map.groupBy(goals, (goal) => formatCommand({ ...goal, stale: [] })).values()].map((same) =>
     formatCommand({ ...same[0]!, stale: [...new Set(same.flatMap(({ stale = [] }) => stale))] }),
   );
   return {

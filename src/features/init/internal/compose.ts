@@ -2,7 +2,6 @@
 // `include` isn't followed, and `!reset` and `!override` have no effect.
 import { basename, dirname, join } from 'node:path';
 import { valueOr } from '#support/errors';
-import { groupBy } from '#support/values/group-by';
 import { isObject } from '#support/values/is-object';
 import { readYaml } from '../../../config/yaml.ts';
 import { interpolate, unresolved } from '../../builds/interpolate.ts';
@@ -41,7 +40,7 @@ export function listComposeServices(repository: Repository, onUnreadable: (file:
   const depthOf = (path: string) => path.split('/').length;
   const paths = repository.files.filter((path) => composeFile.test(path)).sort((a, b) => depthOf(a) - depthOf(b));
   const read = createFileReader(repository, onUnreadable);
-  return [...groupBy(paths.slice(0, maxFiles), dirname).values()].flatMap((files) => {
+  return [...Map.groupBy(paths.slice(0, maxFiles), dirname).values()].flatMap((files) => {
     const baseFile = defaultNames.flatMap((name) => files.filter((file) => basename(file) === name))[0] ?? '';
     const override = files.find((file) => baseFile && /compose\.override\.ya?ml$/.test(file)) ?? '';
     const base = readProject(read, baseFile);

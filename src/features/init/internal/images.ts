@@ -3,7 +3,7 @@
 // matches builds nothing. No pattern is written into `build`, since `*` would also replace the images of later apps.
 import { basename, dirname } from 'node:path';
 import { splitWords } from '#support/text/split-words';
-import { groupBy, groupByEach } from '#support/values/group-by';
+import { groupByEach } from '#support/values/group-by';
 import { isObject } from '#support/values/is-object';
 import type { Build } from '../../../config/types.ts';
 import type { Candidate } from './candidates.ts';
@@ -88,7 +88,7 @@ export function matchImages(
   dockerfiles: Dockerfile[],
   services: readonly ComposeService[],
 ): ImageMatch[] {
-  const buildsOf = groupBy(listKnownBuilds(repository, services), ({ dockerfile }) => dockerfile);
+  const buildsOf = Map.groupBy(listKnownBuilds(repository, services), ({ dockerfile }) => dockerfile);
   const baseImages = new Set(dockerfiles.flatMap(({ bases }) => bases));
   const ownUses = new Set(uses.filter(({ image }) => !isWellKnownImage(image) && !baseImages.has(image)));
   const mainUses = omitSidecars([...ownUses]);
@@ -116,7 +116,7 @@ export function matchImages(
     const alternatives = [...new Set(ties.map(({ dockerfile }) => dockerfile))];
     return best && !(ties.length > 0 && best.score < evidence.folder) ? [{ ...best, alternatives }] : [];
   });
-  const claims = groupBy(chosen, ({ dockerfile }) => dockerfile);
+  const claims = Map.groupBy(chosen, ({ dockerfile }) => dockerfile);
   const matched = chosen.filter(
     (option) => !claims.get(option.dockerfile)!.some((other) => isContestedBy(option, other)),
   );

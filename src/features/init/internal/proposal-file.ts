@@ -1,6 +1,5 @@
 /** Writes what `init --from` proposes as YAML, with a comment on each entry that names the apps that need it. */
 
-import { groupBy } from '#support/values/group-by';
 import { nodeDefaults } from '../../../config/settings.ts';
 import type { Build, ClusterConfig, NodeConfig } from '../../../config/types.ts';
 import { proposalMarker } from '../../builds/proposal-hint.ts';
@@ -35,7 +34,7 @@ export type ProposedBuild = Build & { step?: (CompileStep & { isExample?: boolea
 
 /** Apps that run the same image share one item. */
 export function formatBuild(builds: readonly ProposedBuild[]): string[] {
-  const groups = groupBy(builds, ({ app: _app, ...image }) => JSON.stringify(image));
+  const groups = Map.groupBy(builds, ({ app: _app, ...image }) => JSON.stringify(image));
   const lines = [...groups.values()].flatMap((group) => {
     const { app, step, ...image } = group[0]!;
     const apps = group.length > 1 ? group.map((each) => each.app) : app;
@@ -113,7 +112,7 @@ export function formatProposal(
 
 /** Groups findings with the same fix into one entry. If fixes set one key to different values, the first one wins. */
 function groupByFix(findings: readonly Finding[]): Finding[][] {
-  const groups = groupBy(findings, ({ fix, kind }) => {
+  const groups = Map.groupBy(findings, ({ fix, kind }) => {
     const isSingle = fix?.type === 'setting' && !Array.isArray(fix.value);
     return JSON.stringify(isSingle ? fix.path : [fix, fix?.type === 'patch' && kind]);
   });

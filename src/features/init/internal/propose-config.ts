@@ -3,7 +3,6 @@ import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
 import { fallBackTo } from '#support/ignored-errors';
 import { noProgress } from '#support/logging/progress';
-import { groupBy } from '#support/values/group-by';
 import { mapStrings } from '#support/values/map-strings';
 import { isIsolated } from '../../../config/isolation.ts';
 import type { Build, ClusterConfig, Patch } from '../../../config/types.ts';
@@ -97,7 +96,7 @@ export async function proposeConfigForSearch(
     ids[i]!.map((id) => ({ file, id, newId: toNewId(id, i) })).filter(({ id, newId }) => id !== newId),
   );
   const patches = [...imagePatches, ...renames.map(({ id, newId }) => ({ app: id, set: { id: newId } }))];
-  const patchesByApp = groupBy(patches, ({ app }) => app);
+  const patchesByApp = Map.groupBy(patches, ({ app }) => app);
   const patched = files.map((file, i) => {
     const ownPatches = ids[i]!.flatMap((id) => patchesByApp.get(id) ?? []);
     return { ...file, document: patchDocument(file.document, ownPatches) };

@@ -4,7 +4,6 @@ import { basename, join, relative, resolve } from 'node:path';
 import { DevclusterError, valueOr } from '#support/errors';
 import { isLinkedWorktreeTop } from '#support/files/git-worktree';
 import { decodeText } from '#support/files/text-file';
-import { groupBy } from '#support/values/group-by';
 import { gitIn } from '../../checkout/run-git.ts';
 
 export interface Repository {
@@ -52,7 +51,7 @@ export async function listRepository(root: string, folders: readonly string[]): 
   return {
     root,
     findByName(name) {
-      filesByName ??= groupBy(files, (path) => basename(path));
+      filesByName ??= Map.groupBy(files, (path) => basename(path));
       return filesByName.get(name) ?? [];
     },
     isInSubmodule: (path) => submodules.some((submodule) => path.startsWith(submodule)),

@@ -1,7 +1,6 @@
 // Proposes a catalog entry, or the cluster's own server, for each server that apps expect and no app provides.
 import { isIPv4 } from 'node:net';
 import { splitWords } from '#support/text/split-words';
-import { groupBy } from '#support/values/group-by';
 import type { ClusterConfig } from '../../../config/types.ts';
 import { patchDefinition } from '../../definitions/patches.ts';
 import { usedSecrets } from '../../definitions/secret-references.ts';
@@ -51,14 +50,14 @@ export function proposeServices(workloads: readonly ParsedDefinition[], evidence
   const needs = unifyMysqlKinds(found, evidence)
     .filter((need) => !providedPorts.has(need.kind.port) && !entries.includes(need.kind.name) && !isServed(need))
     .filter((need) => need.variable || canBeAlias(need) || (need.isOpaque && addressEnding.test(need.field)));
-  return [...groupBy(needs, ({ kind }) => kind.name).values()].map((each) => proposeService(each, evidence));
+  return [...Map.groupBy(needs, ({ kind }) => kind.name).values()].map((each) => proposeService(each, evidence));
 }
 
 /** One host is either MySQL or MariaDB. Compose's image decides; otherwise MariaDB does, whose clients say `mysql` too. */
 function unifyMysqlKinds(needs: readonly ServiceNeed[], { findService }: ServiceEvidence): ServiceNeed[] {
   const isMysql = (kind: ServiceKind | undefined) => kind?.scheme === 'mysql';
   const kinds = new Map<ServiceNeed, ServiceKind | undefined>();
-  const byHost = groupBy(
+  const byHost = Map.groupBy(
     needs.filter(({ kind }) => isMysql(kind)),
     ({ host, workload }) => host ?? workload.id,
   );
@@ -109,7 +108,7 @@ function proposeService(needs: readonly ServiceNeed[], evidence: ServiceEvidence
   const connection = chooseConnection(needs, evidence.config);
   const { kind, host } = connection;
   const title = kind.isOwn ? `the cluster's own ${kind.name}` : `the catalog's ${kind.name}`;
-  const needsByApp = groupBy(needs, ({ workload }) => workload.id);
+  const needsByApp = Map.groupBy(needs, ({ workload }) => workload.id);
   const services = [...needsByApp.values()].flatMap((own) => evidence.findService(own[0]!.workload) ?? []);
   const images = listServerImages(services, kind);
   const { version, warnings } = chooseVersion(kind, images, evidence.composeImages);
@@ -133,7 +132,7 @@ function proposeService(needs: readonly ServiceNeed[], evidence: ServiceEvidence
       ...(values.some(Boolean) ? [create('id', patch({ set: Object.assign({}, ...values) }))] : []),
     ];
   });
-  const findingsByApp = groupBy(findings, ({ app }) => app);
+  const findingsByApp = Map.groupBy(findings, ({ app }) => app);
   return {
     title,
     findings,
@@ -156,7 +155,7 @@ function proposeService(needs: readonly ServiceNeed[], evidence: ServiceEvidence
 function describeLogin(needs: readonly ServiceNeed[], { user, password }: Connection): string[] {
   // The warning about an opaque value already names the login.
   const apps = [
-    ...groupBy(
+    ...Map.groupBy(
       needs.filter(({ isOpaque }) => !isOpaque),
       ({ workload }) => workload.id,
     ),

@@ -3,7 +3,6 @@
 
 import { appFields } from '#protocols/marathon/app-fields';
 import { validatePathId } from '#protocols/marathon/definition/path-id';
-import { groupBy } from '#support/values/group-by';
 import { isObject } from '#support/values/is-object';
 import { mapStrings } from '#support/values/map-strings';
 import { valueAt } from '#support/values/value-at';
@@ -48,7 +47,7 @@ const imageField = /\/(docker\/image|image\/id)$/;
 const idField = /^(\/(\d+|apps|pods|groups))*\/(id|dependencies\/\d+)$/;
 
 export function proposeVariables(files: readonly Candidate[], evidence: Evidence): ProposedVariable[] {
-  const uses = groupBy(files.flatMap(listUses), ({ name }) => name);
+  const uses = Map.groupBy(files.flatMap(listUses), ({ name }) => name);
   return [...uses].flatMap(([name, all]) => proposeVariable(name, all, evidence) ?? []);
 }
 
@@ -78,7 +77,7 @@ const isFreeText = (pointer: string) => textField.test(pointer) || commandField.
 const variableReference = /\$\{([\w.-]+)\}/g;
 
 function listUses(file: Candidate): Use[] {
-  const byName = groupBy(
+  const byName = Map.groupBy(
     file.placeholders.filter((each) => !isBuiltIn(each)),
     ({ name }) => name,
   );

@@ -5,7 +5,6 @@ import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { type InterceptionEvent, openTunnel, type TunnelRequest } from '#protocols/marathon/interception';
-import { withResolvers } from '#support/async/promises';
 import { retry, sleep } from '#support/async/retry';
 import type { Scope } from '#support/async/scope';
 import { adaptCommands } from '#support/command-lines';
@@ -26,7 +25,7 @@ export interface Session {
   readonly scope: Scope;
   readonly progress: Progress;
   /** Resolves when relays have replaced the app's tasks for the first time. */
-  readonly ready: ReturnType<typeof withResolvers<void>>;
+  readonly ready: ReturnType<typeof Promise.withResolvers<void>>;
   readonly sockets: Set<Socket>;
   /** The command's ports, which are all that the cluster can reach on the host machine. */
   ports: readonly number[];
@@ -64,7 +63,7 @@ export function createSession(
     scope,
     progress,
     sockets,
-    ready: withResolvers(),
+    ready: Promise.withResolvers<void>(),
     ports: [],
     leader: undefined,
   };

@@ -3,7 +3,6 @@ import { findPatternProblem } from '#protocols/marathon/patterns/match';
 import type { Constraint } from '#protocols/marathon/types';
 import { validateAttributeValue } from '#protocols/mesos/attributes';
 import { adaptCommands } from '#support/command-lines';
-import { groupBy } from '#support/values/group-by';
 import { createFinding, describeFix, itemPath, manualEditRemedy, patch } from '../findings.ts';
 import type { Finding, Fix, ParsedDefinition } from '../types.ts';
 import { appOf } from '../workloads.ts';
@@ -57,7 +56,7 @@ export function checkConfinedPorts(
   const claims = [...eligible].flatMap(([workload, nodes]) =>
     listFixedPorts(workload).map(({ port }) => ({ workload, nodes, port })),
   );
-  const byPort = groupBy(claims, ({ port }) => port);
+  const byPort = Map.groupBy(claims, ({ port }) => port);
   return claims.flatMap(({ workload, nodes, port }) => {
     if (nodes.length === nodeCount) return [];
     const rivals = (byPort.get(port) ?? []).filter((other) => other.nodes.some((node) => nodes.includes(node)));

@@ -4,7 +4,6 @@ import { listLabelledPorts } from '#protocols/marathon/vips';
 import { balancerPorts } from '#protocols/marathon-lb/addresses';
 import { listBalancerServices } from '#protocols/marathon-lb/services';
 import { adaptCommands } from '#support/command-lines';
-import { groupBy } from '#support/values/group-by';
 import { listEnabledComponents } from '../../../config/enabled-components.ts';
 import type { ClusterConfig } from '../../../config/types.ts';
 import { createFinding, describeFix, manualEditRemedy, patch, setting } from '../findings.ts';
@@ -55,7 +54,7 @@ function listClaims(workloads: readonly ParsedDefinition[]): Claim[] {
 
 /** Finds apps that fit, but whose next version would wait forever because no node has their port left. */
 export function checkUpgrades(workloads: readonly ParsedDefinition[], nodeCount: number): Finding[] {
-  const claimsOnEveryNode = [...groupBy(listClaims(workloads), ({ port }) => port).values()].filter(
+  const claimsOnEveryNode = [...Map.groupBy(listClaims(workloads), ({ port }) => port).values()].filter(
     (rivals) => countInstances(rivals) === nodeCount,
   );
   return claimsOnEveryNode.flat().flatMap(({ workload, port, field }) => {
@@ -158,7 +157,7 @@ export function suggestMovingMarathon(workloads: readonly ParsedDefinition[], { 
  */
 function shareNodes(claims: readonly Claim[], nodeCount: number, routedPorts: ReadonlySet<number>): Finding[] {
   const reported = new Set<ParsedDefinition>();
-  return [...groupBy(claims, ({ port }) => port)].flatMap(([port, rivals]) => {
+  return [...Map.groupBy(claims, ({ port }) => port)].flatMap(([port, rivals]) => {
     const total = countInstances(rivals);
     const others = routedPorts.has(port) ? ' and the load balancer' : '';
     const blocks = total > nodeCount && ({ blocks: 'placement' } as const);

@@ -2,7 +2,6 @@
 
 import { balancerPorts } from '#protocols/marathon-lb/addresses';
 import { labelKey } from '#protocols/marathon-lb/labels';
-import { groupBy } from '#support/values/group-by';
 import { createFinding } from '../findings.ts';
 import type { Finding, ParsedDefinition } from '../types.ts';
 import { type FixedPort, listFixedPorts } from './demand.ts';
@@ -17,7 +16,7 @@ interface ServicePort {
 /** @param all the workloads and their peers. Conflicts between two peers aren't reported. */
 export function checkServicePorts(workloads: readonly ParsedDefinition[], all: readonly ParsedDefinition[]): Finding[] {
   const checked = new Set(workloads);
-  const servicePorts = groupBy(all.flatMap(listServicePorts), ({ port }) => port);
+  const servicePorts = Map.groupBy(all.flatMap(listServicePorts), ({ port }) => port);
   return [
     ...[...servicePorts.values()].flatMap((rivals) => checkSharedPort(rivals, checked)),
     ...all.flatMap((workload) => checkFixedPorts(workload, servicePorts, checked)),

@@ -3,7 +3,7 @@
 import type { DeploymentInfo, DeploymentResult, MarathonEvent } from '#protocols/marathon/types';
 import type { WorkloadTask } from '#protocols/marathon/workload';
 import { isTerminal, type TaskState } from '#protocols/mesos/types';
-import { createAutoResetEvent, withResolvers } from '#support/async/promises';
+import { createAutoResetEvent } from '#support/async/promises';
 import { sleep } from '#support/async/retry';
 import { DevclusterError } from '#support/errors';
 import { publishIgnoredError } from '#support/ignored-errors';
@@ -44,7 +44,7 @@ const reconnectDelayMs = 500;
 export function watchEvents(client: Pick<MarathonClient, 'events'>, signal: AbortSignal): EventWatch {
   const bufferedEvents: (MarathonEvent | 'end')[] = [];
   let listener: (event: MarathonEvent | 'end') => void = (event) => bufferedEvents.push(event);
-  const attached = withResolvers();
+  const attached = Promise.withResolvers<void>();
   attached.promise.catch(() => {});
   const read = async () => {
     try {

@@ -7,7 +7,6 @@
  */
 
 import { isIdInGroup } from '#protocols/marathon/definition/path-id';
-import { groupBy } from '#support/values/group-by';
 import { allApps } from '../../definitions/definition.ts';
 import type { PlannedBatch } from './member-plans.ts';
 import {
@@ -31,7 +30,7 @@ export interface Holder {
 /** Lists the attempts of the latest plan by their batches, in the order of the files. */
 export function listBatches({ attempts, errors }: Schedule): Map<PlannedBatch, Attempt[]> {
   const planned = [...attempts.values()].filter(({ plan }) => !errors.apps.has(plan.key));
-  return groupBy(planned, ({ plan }) => plan.batch);
+  return Map.groupBy(planned, ({ plan }) => plan.batch);
 }
 
 /** Adds the rollouts whose turn has come. */

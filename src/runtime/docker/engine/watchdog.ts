@@ -1,4 +1,3 @@
-import { withResolvers } from '#support/async/promises';
 import { sleep } from '#support/async/retry';
 
 export interface EngineWatchdogOptions {
@@ -57,7 +56,7 @@ export function createEngineWatchdog(options: EngineWatchdogOptions): EngineWatc
       // Don't wait for a second timeout.
       if (isEngineLost && !(await ping(timeoutMs))) throw createError();
       isEngineLost = false;
-      const engineLost = withResolvers<never>();
+      const engineLost = Promise.withResolvers<never>();
       pendingRejects.add(engineLost.reject);
       if (!pingLoop) {
         pingLoop = new AbortController();

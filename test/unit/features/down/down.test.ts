@@ -3,7 +3,6 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, expect, it, vi } from 'vitest';
-import { withResolvers } from '#support/async/promises';
 import { DevclusterError, messageOf } from '#support/errors';
 import { createClusterContext } from '../../../../src/cluster/context.ts';
 import type { PlannedRecord } from '../../../../src/cluster/state/record.ts';
@@ -167,7 +166,7 @@ it.each([
 it('gives the tasks and the copy all the time that they take', async () => {
   const { folder, runtime, save, listRows, onTasksStop, changeDisk } = await setUp();
   folder.addVolume('/db', { isInUse: true });
-  const [tasksEnded, diskRead] = [withResolvers<void>(), withResolvers<void>()];
+  const [tasksEnded, diskRead] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   onTasksStop.mockReturnValue(tasksEnded.promise);
   const readSlowly = vi.fn(() => diskRead.promise);
   changeDisk(beforePacking('db#', readSlowly));
@@ -187,7 +186,7 @@ it('gives the tasks and the copy all the time that they take', async () => {
 it('gives tasks their whole time after Ctrl-C, since the cluster stays', async () => {
   const { folder, runtime, save, onTasksStop, interrupt } = await setUp();
   folder.addVolume('/db', { isInUse: true });
-  const ended = withResolvers<void>();
+  const ended = Promise.withResolvers<void>();
   onTasksStop.mockReturnValue(ended.promise);
   const saving = save().catch((error: Error) => error.message);
   await untilTrue(() => onTasksStop.mock.calls.length);

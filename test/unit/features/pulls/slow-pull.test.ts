@@ -5,7 +5,6 @@ import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { withResolvers } from '#support/async/promises';
 import { pullMissingImages } from '../../../../src/features/pulls/pull.ts';
 import { createRecordingContext } from '../recorded-progress.ts';
 
@@ -13,7 +12,7 @@ const deploymentMs = 3_600_000;
 
 /** Starts an engine without images, whose pull goes on until the test ends it. */
 async function startEngine() {
-  const pull = withResolvers<ServerResponse>();
+  const pull = Promise.withResolvers<ServerResponse>();
   const inspections: string[] = [];
   const server = createServer(({ method, url = '' }, response) => {
     if (method === 'POST') return pull.resolve(response.writeHead(200));

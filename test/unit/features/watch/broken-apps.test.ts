@@ -1,6 +1,6 @@
 // Which apps `deploy --watch` deploys while others are broken. The tests supply the plans, and end the deployments themselves.
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { type Resolvers, untilAborted, withResolvers } from '#support/async/promises';
+import { untilAborted } from '#support/async/promises';
 import { DevclusterError } from '#support/errors';
 import type { Json } from '#support/values/map-strings';
 import { allApps, toDefinitions } from '../../../../src/features/definitions/definition.ts';
@@ -40,8 +40,8 @@ const builds = { context: { cwd: '/p' }, images: [], names: new Map() } as unkno
 function startWatch(project: Project, { local = {}, jobOf = '' } = {}) {
   const log: string[] = [];
   const stored = new Map<string, string>();
-  const deployments = new Map<string, Resolvers<void> & { rollout: Rollout }>();
-  const recoveries = new Map<string, Resolvers<void>>();
+  const deployments = new Map<string, PromiseWithResolvers<void> & { rollout: Rollout }>();
+  const recoveries = new Map<string, PromiseWithResolvers<void>>();
   const reporter = createRolloutReporter((text) => log.push(text));
   let shownState = {};
   const state: SaveState = { apps: new Map(), onChange: () => void (shownState = Object.fromEntries(state.apps)) };
@@ -50,7 +50,7 @@ function startWatch(project: Project, { local = {}, jobOf = '' } = {}) {
   const scheduler = createScheduler(createSchedule(), {
     signal: stop.signal,
     async deploy(rollout, signal): Promise<Deployed> {
-      const deployment = { ...withResolvers<void>(), rollout };
+      const deployment = { ...Promise.withResolvers<void>(), rollout };
       const ids: string[] = [];
       const members = listAttempts(scheduler.schedule, rollout.keys);
       // With `jobOf`, a rollout gets no further than that app's job.
@@ -72,7 +72,7 @@ function startWatch(project: Project, { local = {}, jobOf = '' } = {}) {
       return { id: 'd', version: '', state: 'success', apps: ids, seconds: 1 };
     },
     waitForRecovery: ({ plan: { id } }, signal) =>
-      untilAborted(recoveries.set(id, withResolvers()).get(id)!.promise, signal),
+      untilAborted(recoveries.set(id, Promise.withResolvers<void>()).get(id)!.promise, signal),
     reportError: (error) => log.push(`error: ${(error as Error).message}`),
     onChange(schedule) {
       updateSaveState(state, schedule);

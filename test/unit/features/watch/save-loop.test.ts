@@ -3,7 +3,6 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { withResolvers } from '#support/async/promises';
 import { formatFileList } from '#support/text/file-list';
 import { deployOnSave } from '../../../../src/features/watch/internal/deploy-on-save.ts';
 import { createRepository } from '../../cli/init-repository.ts';
@@ -18,15 +17,15 @@ async function startLoop({ hasGit = false } = {}) {
   const [deployments, messages, runningCommands] = [[] as string[], [] as string[], new Set<string>()];
   const print = (text: string) => void messages.push(text);
   const stop = new AbortController();
-  let waiting = withResolvers<number | undefined>();
-  let changes = withResolvers<string[]>();
-  let outcome = withResolvers<boolean>();
+  let waiting = Promise.withResolvers<number | undefined>();
+  let changes = Promise.withResolvers<string[]>();
+  let outcome = Promise.withResolvers<boolean>();
   const ended = deployOnSave({
     files: {
       add() {},
       close() {},
       next(timeoutMs) {
-        changes = withResolvers();
+        changes = Promise.withResolvers();
         waiting.resolve(timeoutMs);
         return changes.promise;
       },
@@ -36,7 +35,7 @@ async function startLoop({ hasGit = false } = {}) {
     runningCommands,
     deploy(saved, signal) {
       deployments.push(saved.map((file) => basename(file)).join(' '));
-      outcome = withResolvers();
+      outcome = Promise.withResolvers();
       const { resolve } = outcome;
       signal.addEventListener('abort', () => resolve(true));
       return outcome.promise;
@@ -59,7 +58,7 @@ async function startLoop({ hasGit = false } = {}) {
     for (const [name, text] of Object.entries(files))
       if (text === null) rmSync(join(cwd, name));
       else writeFileSync(join(cwd, name), text);
-    waiting = withResolvers();
+    waiting = Promise.withResolvers();
     changes.resolve(Object.keys(files).map((name) => join(cwd, name)));
     return Promise.race([waiting.promise, ended]);
   };

@@ -2,7 +2,6 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 import { MemorySocket } from '#test/support/memory-socket';
-import { withResolvers } from '../../../src/async/promises.ts';
 import { spliceSockets } from '../../../src/net/splice.ts';
 
 /** Returns both ends of a new connection. */
@@ -67,7 +66,7 @@ it('resets the server if the client has gone while the connection was opened', a
 });
 
 it('survives an error of the client while the other connection is opened', async () => {
-  const [client, upstream, opening] = [new MemorySocket(), new MemorySocket(), withResolvers<Socket>()];
+  const [client, upstream, opening] = [new MemorySocket(), new MemorySocket(), Promise.withResolvers<Socket>()];
   const spliced = spliceSockets(client.socket, opening.promise);
   await client.fail('ECONNRESET');
   opening.resolve(upstream.socket);

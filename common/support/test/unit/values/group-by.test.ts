@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { groupBy, groupByEach } from '../../../src/values/group-by.ts';
+import { groupByEach } from '../../../src/values/group-by.ts';
 
 test('groups items by their key, in order', () => {
-  expect([...groupBy(['ab', 'c', 'de'], (word) => word.length)]).toEqual([
+  expect([...Map.groupBy(['ab', 'c', 'de'], (word) => word.length)]).toEqual([
     [2, ['ab', 'de']],
     [1, ['c']],
   ]);

@@ -10,7 +10,6 @@ import { hasLostNetwork } from '#protocols/docker/network';
 import { isJobTask, lostOutputPrefix } from '#protocols/mesos/jobs';
 import { parseSignalStatus } from '#protocols/mesos/task-record';
 import { coalesce } from '#support/async/coalesce';
-import { withResolvers } from '#support/async/promises';
 import { retry, sleep } from '#support/async/retry';
 import { messageOf } from '#support/errors';
 import { noteOutOfMemory } from '../inspection/task-notes.ts';
@@ -35,7 +34,7 @@ const lastOutputMs = 20_000;
 const inspectRetryMs = 1000;
 
 export function createDockerTaskRunner(tools: TaskTools, docker: DockerTools, spec: TaskSpec): TaskRunner {
-  const ended = withResolvers<TaskEnd>();
+  const ended = Promise.withResolvers<TaskEnd>();
   const task: DockerTask = {
     tools,
     docker,

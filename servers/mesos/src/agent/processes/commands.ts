@@ -10,7 +10,6 @@ import { join } from 'node:path';
 import { registerForeignTask } from '#protocols/mesos/foreign-tasks';
 import { readTaskRecord } from '#protocols/mesos/task-processes';
 import { type CommandEnd, taskRecordFile } from '#protocols/mesos/task-record';
-import { withResolvers } from '#support/async/promises';
 import { sleep } from '#support/async/retry';
 import { identifyProcess, isAlive, type ProcessIdentity, signalPid } from '#support/processes/process';
 import { findTreeMembers, type TaggedProcess } from '#support/processes/process-tree';
@@ -217,7 +216,7 @@ function poll(launcher: Launcher, check: () => void): Cancel {
 
 /** Creates the state and the handle of a command, whether it was launched or adopted. */
 function createCommandHandle(fields: Pick<CommandState, 'launcher' | 'directory' | 'pid' | 'identity' | 'isJob'>) {
-  const exited = withResolvers<CommandEnd | undefined>();
+  const exited = Promise.withResolvers<CommandEnd | undefined>();
   const state: CommandState = {
     ...fields,
     startedAt: Number.NEGATIVE_INFINITY,

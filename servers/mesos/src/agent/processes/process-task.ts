@@ -3,7 +3,6 @@ import { saveTaskEnvironment } from '#protocols/mesos/task-exec-context';
 import { usesHostNameResolution } from '#protocols/mesos/task-name-resolution';
 import { readTaskRecord } from '#protocols/mesos/task-processes';
 import type { CommandEnd, TaskRecord } from '#protocols/mesos/task-record';
-import { withResolvers } from '#support/async/promises';
 import { sleep } from '#support/async/retry';
 import { isAlive } from '#support/processes/process';
 import { addCommandVariables, type ProcessEnvironment, readVariables } from '../tasks/environment.ts';
@@ -20,7 +19,7 @@ import type { RunningCommand } from './commands.ts';
  */
 export function createProcessTaskRunner(tools: TaskTools, spec: TaskSpec): TaskRunner {
   const { task, directory, command, parent, secretsFolder } = spec;
-  const ended = withResolvers<TaskEnd>();
+  const ended = Promise.withResolvers<TaskEnd>();
   let runningCommand: RunningCommand | undefined;
 
   const follow = (started: RunningCommand, variables: ProcessEnvironment): StartedTask => {

@@ -1,7 +1,6 @@
 import type { AgentMessage, ExecutorReport, TaskReport } from '#protocols/mesos/agent-link';
 import { allocateRest, refineResources, subtractResources, unallocate } from '#protocols/mesos/resources';
 import { type FrameworkInfo, isTerminal, type Resource } from '#protocols/mesos/types';
-import { groupBy } from '#support/values/group-by';
 import { removeAgent } from './agent-removal.ts';
 import { nextPing } from './deadlines.ts';
 import { recoverFramework, rolesOf } from './frameworks.ts';
@@ -207,7 +206,7 @@ function killIfReportedLost(cluster: MesosCluster, agent: Agent, { framework_id,
 /** Queries the agent for each task that its report lacks, because the launch may have arrived after the report. */
 function reconcileMissingTasks(cluster: MesosCluster, agent: Agent, reportedTaskKeys: ReadonlySet<string>): void {
   const missingTasks = [...agent.tasks].flatMap(([key, task]) => (reportedTaskKeys.has(key) ? [] : [task]));
-  for (const [frameworkId, tasks] of groupBy(missingTasks, (task) => task.frameworkId)) {
+  for (const [frameworkId, tasks] of Map.groupBy(missingTasks, (task) => task.frameworkId)) {
     const task_ids = tasks.map(({ id }) => ({ value: id }));
     cluster.effects.toAgent(agent.id, { type: 'RECONCILE_TASKS', framework_id: { value: frameworkId }, task_ids });
   }

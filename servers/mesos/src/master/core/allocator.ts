@@ -10,7 +10,7 @@ import {
 } from '#protocols/mesos/resources';
 import type { Resource } from '#protocols/mesos/types';
 import { compareText } from '#support/values/compare';
-import { groupBy, groupByEach } from '#support/values/group-by';
+import { groupByEach } from '#support/values/group-by';
 import { shuffle } from '#support/values/shuffle';
 import { meetsOfferConstraints } from './constraints.ts';
 import { type Agent, type Framework, incrementCounter, type MesosCluster, type Offer } from './model.ts';
@@ -128,7 +128,7 @@ function makeOffer(
 }
 
 function sendOffers(cluster: MesosCluster, offers: readonly Offer[]): void {
-  const byFramework = groupBy(offers, ({ frameworkId }) => frameworkId);
+  const byFramework = Map.groupBy(offers, ({ frameworkId }) => frameworkId);
   for (const [frameworkId, list] of byFramework) {
     const framework = cluster.frameworks.get(frameworkId)!;
     cluster.effects.toFramework(frameworkId, {

@@ -3,7 +3,6 @@ import { Socket } from 'node:net';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { toMasterInfo } from '#protocols/mesos/leader';
 import { parseResources } from '#protocols/mesos/resources';
-import { withResolvers } from '#support/async/promises';
 import type { HttpRequest } from '#support/http/server';
 import { noLogger } from '#support/logging/logger';
 import { createManualClock } from '#test/support/manual-clock';
@@ -17,11 +16,11 @@ const agentId = 'M-S0';
 let leader: LeadingMaster;
 /** What was saved, and the end of storing it. */
 let saved: Map<string, AgentRecord | undefined>;
-let storing: ReturnType<typeof withResolvers<void>>;
+let storing: ReturnType<typeof Promise.withResolvers<void>>;
 
 beforeEach(() => {
   saved = new Map();
-  storing = withResolvers();
+  storing = Promise.withResolvers<void>();
   const clock = createManualClock();
   leader = createLeader({
     settings,

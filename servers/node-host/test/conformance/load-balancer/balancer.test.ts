@@ -4,7 +4,6 @@ import { connect, createServer } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { afterEach, describe, expect, it } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
-import { withResolvers } from '#support/async/promises';
 import { createMovableClock, systemClock } from '#support/time/clock';
 import { createStoppedClock, createTolerantClock } from '#test/support/server-clocks';
 import { cleanUp } from '../console/harness.ts';
@@ -145,7 +144,7 @@ describe('a request', () => {
   );
 
   it('goes to another instance when Marathon has lost the one for which it waits', async () => {
-    const arrived = withResolvers();
+    const arrived = Promise.withResolvers<void>();
     const { port, clock, setTasks } = await startShop([taskAt(await serveHttp(() => arrived.resolve()))]);
     const reply = call(port);
     await arrived.promise;
@@ -155,7 +154,7 @@ describe('a request', () => {
   });
 
   it('is finished by an instance that is being killed, after its port has closed', async () => {
-    const arrived = withResolvers<ServerResponse>();
+    const arrived = Promise.withResolvers<ServerResponse>();
     const task = taskAt(await serveHttp((_, response) => arrived.resolve(response)));
     const { port, setTasks } = await startShop([task]);
     const reply = call(port);
@@ -167,7 +166,7 @@ describe('a request', () => {
   });
 
   it('gets the headers of a stream before its first event, and ends the stream when it leaves', async () => {
-    const closed = withResolvers();
+    const closed = Promise.withResolvers<void>();
     const streaming = await serveHttp((_, response) => response.once('close', () => closed.resolve()).flushHeaders());
     const { port } = await startShop([taskAt(streaming)]);
     const client = connect(port, '127.0.0.1');

@@ -2,7 +2,6 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { withResolvers } from '#support/async/promises';
 import { noLogger } from '#support/logging/logger';
 import { createNetwork } from '#support/net/network';
 import { timeoutUnderTest } from '#test/support/deadline';
@@ -23,8 +22,8 @@ async function startFollower() {
   const lines = ['tickTime=500', 'initLimit=20', 'syncLimit=10', `dataDir=${folder}`, ...servers];
   const config = parseZooConfig(lines.join('\n'), () => '1');
   const common = { clock: createManualClock(), network: createNetwork(), log: noLogger };
-  const connected = withResolvers();
-  const serves = withResolvers<bigint[]>();
+  const connected = Promise.withResolvers<void>();
+  const serves = Promise.withResolvers<bigint[]>();
   let onAcknowledged = () => {};
   const replica = createReplica({
     ...common,

@@ -4,7 +4,6 @@ import { parseVolume } from '#protocols/marathon/persistence-id';
 import type { StopTimes } from '#protocols/marathon/stop-times';
 import type { AppInfo } from '#protocols/marathon/types';
 import { countDesiredInstances, isPodStatus, listInstances, type Workload } from '#protocols/marathon/workload';
-import { groupBy } from '#support/values/group-by';
 import type { StoredVolume, VolumeUse } from '../../../../cluster/data/agents/types.ts';
 import { listFound } from '../../../../cluster/data/listing.ts';
 import {
@@ -40,7 +39,7 @@ type AppVolume = StoredVolume & { node: string; app: string; name: string; use: 
 export function assessCoverage(data: ClusterData, marathon?: MarathonState): Coverage {
   const { nodes, removedNodes, unrecordedNodes = [] } = data;
   const { volumes, uncovered } = findAppVolumes(nodes, marathon);
-  const volumesByApp = [...groupBy(volumes, ({ app }) => app)].sort(([a], [b]) => a.localeCompare(b));
+  const volumesByApp = [...Map.groupBy(volumes, ({ app }) => app)].sort(([a], [b]) => a.localeCompare(b));
   const apps = volumesByApp.flatMap(([id, own]) => groupIntoInstances(id, own) ?? []);
   const isCovered = (app: string) => apps.some(({ id }) => id === app);
   const entries = nodes.flatMap(({ node, trash }) => listFound(trash).map((entry) => ({ ...entry, node })));
@@ -110,7 +109,7 @@ function groupIntoInstances(id: string, volumes: readonly AppVolume[]): Coverage
   // An instance has one volume of each name, and all of them on one node.
   const identifyInstance = (volume: AppVolume) =>
     volume.use.instance ?? (countNames(volumes) === 1 ? volume.id : volume.node);
-  const instances = [...groupBy(sorted, identifyInstance).values()];
+  const instances = [...Map.groupBy(sorted, identifyInstance).values()];
   if (instances.some((own) => countNames(own) < own.length)) return undefined;
   return {
     id,
@@ -145,7 +144,7 @@ function describeUnrecordedNode({ node, ids, runtime, hasOtherWorkDir }: Unrecor
 
 /** Describes a removal in the trash as the app that it was. */
 export function toRemovedApp({ app: id, entries }: Removal): AppToCopy {
-  const holders = [...groupBy(entries, ({ instance }) => instance).values()].map((own) => ({
+  const holders = [...Map.groupBy(entries, ({ instance }) => instance).values()].map((own) => ({
     node: own[0]!.node,
     volumes: own.map(({ volume, bytes = 0 }) => ({ id: volume, name: parseVolume(volume)!.name, bytes })),
   }));

@@ -13,7 +13,6 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'vitest';
-import { withResolvers } from '#support/async/promises';
 import { sleep } from '#support/async/retry';
 import { type FileWatch, watchFiles } from '#support/files/file-watch';
 import { seededRandom } from '#support/values/random';
@@ -123,7 +122,7 @@ describe.concurrent('deploy --watch', () => {
     const calls: string[][] = [];
     const { folder } = watchProject(context, () => async (saved, signal) => {
       calls.push([...saved]);
-      const replaced = withResolvers();
+      const replaced = Promise.withResolvers<void>();
       signal.addEventListener('abort', () => replaced.resolve());
       return replaced.promise.then(() => true);
     });

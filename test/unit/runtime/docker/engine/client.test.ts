@@ -9,7 +9,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import url from 'node:url';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { withResolvers } from '#support/async/promises';
 import { noProgress } from '#support/logging/progress';
 import { createContainer, fetchEngineInfo, loadClient } from '../../../../../src/runtime/docker/engine/client.ts';
 import { detectDocker } from '../../../../../src/runtime/docker/engine/detect.ts';
@@ -147,7 +146,7 @@ describe('a Docker engine', () => {
     ['auto', 15],
     ['docker', 60],
   ] as const)('is waited for when it is slow, with a note (runtime: %s)', async (runtime, seconds) => {
-    const noted = withResolvers<string>();
+    const noted = Promise.withResolvers<string>();
     await onSocket((request, response) => void noted.promise.then(() => engine(current)(request, response)));
     const progress = { ...noProgress, note: noted.resolve };
     const survey = await detectDocker({ DOCKER_HOST: `unix://${folder}/docker.sock` }, { runtime, progress });

@@ -2,7 +2,6 @@ import { Readable } from 'node:stream';
 import type Docker from 'dockerode';
 import { describe, expect, it } from 'vitest';
 import { selectRouterSettings } from '#protocols/devcluster/router';
-import { withResolvers } from '#support/async/promises';
 import { readFirstFile } from '#support/tar/entries';
 import { assertRouterHasRecordedList } from '../../../../../src/cluster/list-in-force.ts';
 import type { ClusterRecord } from '../../../../../src/cluster/state/record.ts';
@@ -219,7 +218,7 @@ describe("the router's container", () => {
 
   it('starts beside a node host', async () => {
     const { state, events } = createContainerEngine({});
-    const { promise, resolve: finishRouterStart } = withResolvers();
+    const { promise, resolve: finishRouterStart } = Promise.withResolvers<void>();
     state.routerStart = promise;
     const started = startUnit(state, plan, unit);
     await expect.poll(() => events).toEqual([`start ${node}`]);

@@ -1,6 +1,5 @@
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { withResolvers } from '#support/async/promises';
 import { createManualClock } from '#test/support/manual-clock';
 import { startHealthCheck } from '../../../../src/agent/tasks/health-check.ts';
 import type { TaskProbeResult } from '../../../../src/agent/tasks/probe.ts';
@@ -11,7 +10,7 @@ const seconds = { delay_seconds: 0, interval_seconds: 1, timeout_seconds: 2, gra
 function watch(start: Parameters<typeof startHealthCheck>[2]) {
   const clock = createManualClock();
   const reports: string[] = [];
-  let answer = withResolvers<TaskProbeResult>();
+  let answer = Promise.withResolvers<TaskProbeResult>();
   const running = startHealthCheck(
     { type: 'TCP', tcp: { port: 1 }, consecutive_failures: 2, ...seconds },
     { clock, prober: { probe: () => answer.promise }, environment: {}, directory: '/sandbox' },
@@ -21,7 +20,7 @@ function watch(start: Parameters<typeof startHealthCheck>[2]) {
   onTestFinished(() => running?.stop());
   /** Lets the next probe begin, and end after `ms`. @returns what was reported for it */
   return async (connected: boolean, ms = 0) => {
-    answer = withResolvers();
+    answer = Promise.withResolvers();
     clock.advance(1000);
     clock.sleep(ms);
     answer.resolve({ kind: 'tcp', connected });

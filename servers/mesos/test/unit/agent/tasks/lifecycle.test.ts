@@ -4,7 +4,6 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { defaultBudgets } from '#protocols/devcluster/budgets';
 import { applyEntry, emptyRecords, findAgentTask, getTaskState } from '#protocols/mesos/agent-records';
 import type { CommandEnd } from '#protocols/mesos/task-record';
-import { withResolvers } from '#support/async/promises';
 import { noLogger } from '#support/logging/logger';
 import { eventually } from '#test/support/eventually';
 import { createManualClock } from '#test/support/manual-clock';
@@ -61,9 +60,9 @@ function createAgent(launchCommand: () => Promise<RunningCommand>, onExecutorEnd
 
 /** A task whose process starts and ends when the test says so. */
 function launch(flags = { httpCommandExecutor: true }, journalFailure?: string) {
-  const asked = withResolvers();
-  const started = withResolvers<RunningCommand>();
-  const exited = withResolvers<CommandEnd | undefined>();
+  const asked = Promise.withResolvers<void>();
+  const started = Promise.withResolvers<RunningCommand>();
+  const exited = Promise.withResolvers<CommandEnd | undefined>();
   const did: string[] = [];
   const container: RunningCommand = {
     pid: 4711,
@@ -217,7 +216,7 @@ test("a task that an earlier agent started keeps its check's last result, also a
   };
   const running = { task_id: info.task_id, state: 'TASK_RUNNING' as const, check_status };
   const updates: TaskUpdate[] = [];
-  const over = withResolvers();
+  const over = Promise.withResolvers<void>();
   superviseTask({
     task: { info, frameworkId: 'f', executorId: 'e', containerId: 'c', statuses: [running], pending: [] },
     spec: { task: info, containerStatus: {}, secretsFolder: `${workDir}/secrets` } as unknown as TaskSpec,

@@ -6,7 +6,6 @@ import { setImmediate } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import type { AgentTask } from '#protocols/mesos/agent-records';
 import type { TaskInfo } from '#protocols/mesos/types';
-import { withResolvers } from '#support/async/promises';
 import { eventually } from '#test/support/eventually';
 import { createManualClock } from '#test/support/manual-clock';
 import { superviseTask, type TaskEnd } from '../../../../src/agent/tasks/lifecycle.ts';
@@ -22,7 +21,7 @@ async function supervise(fields: Partial<TaskInfo> = {}, runningForMs?: number, 
   const info = { name: 'task', task_id: { value: 'task' }, agent_id: { value: 'agent' }, ...fields };
   const task: AgentTask = { info, frameworkId: 'f', executorId: 'e', containerId: 'c', statuses: [], pending: [] };
   const clock = createManualClock();
-  const ended = withResolvers<TaskEnd>();
+  const ended = Promise.withResolvers<TaskEnd>();
   const gracePeriods: number[] = [];
   const forcedKills: number[] = [];
   const prober = { probe: async () => ({ kind: 'tcp' as const, connected: true }) };
@@ -67,7 +66,7 @@ test("a task's secret files are removed when it ends", async () => {
 
 test("a task's end is reported only when all of its output is in the sandbox", async () => {
   const { end, state } = await supervise();
-  const output = withResolvers();
+  const output = Promise.withResolvers<void>();
   end({ commandEnd: { status: 0 }, settled: output.promise });
   await setImmediate();
   expect(state()).toBe('TASK_RUNNING');
