@@ -40,6 +40,9 @@ const library = {
   external: ['vitest', 'vitest/node'],
 };
 
+// These programs are so small, and the library so rarely loaded, that code caches would save nothing.
+const smallProgram = { ...library, outExtension: { '.js': '.cjs' }, format: 'cjs', minify: true };
+
 try {
   await mkdir(fresh, { recursive: true });
   const bundles = await Promise.all([
@@ -65,19 +68,20 @@ try {
       format: 'esm',
     }),
     buildConsole({ root, folder: join(fresh, 'console'), earlier: join(dist, 'console') }),
-    // These programs are so small, and the library so rarely loaded, that code caches would save nothing.
     build({
-      ...library,
+      ...smallProgram,
       entryPoints: {
         'port-forwarder': 'servers/node-host/src/forwarder/main.ts',
         router: 'servers/node-host/src/router/main.ts',
         'node-host-relay': 'servers/node-host/src/relay/main.ts',
         tunnel: 'src/runtime/docker/tunnel/main.ts',
-        'stop-tasks': 'src/runtime/process/stop-tasks-main.ts',
       },
-      outExtension: { '.js': '.cjs' },
-      format: 'cjs',
-      minify: true,
+    }),
+    // It gives databases their time to stop before an upgrade or a snapshot, with the Node.js of an earlier release's node.
+    build({
+      ...smallProgram,
+      entryPoints: { 'stop-tasks': 'src/runtime/process/stop-tasks-main.ts' },
+      target: 'node20.17',
     }),
     // For test runners that load everything with `require`, as Jest does: one file, since chunks need ES modules.
     build({

@@ -13,7 +13,11 @@ const [biome, depcruise, knip] = ['biome', 'depcruise', 'knip'].map(linterPath);
 // Each further checker repeats much of the others' work, and the other checks use the remaining cores.
 const typesOf = (folder, name) =>
   `tsc -p ${folder} --checkers 1 --incremental --tsBuildInfoFile node_modules/.cache/${name}.json`;
-const types = `${typesOf('tsconfig.source.json', 'source-types')} && ${typesOf('src/console', 'console-types')}`;
+const types = [
+  typesOf('tsconfig.source.json', 'source-types'),
+  typesOf('src/console', 'console-types'),
+  typesOf('tsconfig.stop-tasks.json', 'stop-tasks-types'),
+].join(' && ');
 
 // The last release's declarations are compared with those that the package would publish.
 const declarations = 'node scripts/bundling/types.mjs .tmp/declarations';

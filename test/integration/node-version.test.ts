@@ -80,7 +80,7 @@ describe.each(['cli.cjs', 'node-host.cjs'])('the code cache of %s', (loader) => 
   });
 });
 
-describe('what old versions read before the check', () => {
+describe('what old versions read', () => {
   const modules = readdirSync(join(root, 'dist'), { recursive: true, encoding: 'utf8' })
     .filter((name) => /^(chunks\/)?[^/]+\.js$/.test(name))
     .map((name) => join('dist', name));
@@ -88,6 +88,7 @@ describe('what old versions read before the check', () => {
   it.each([
     ['node8', ['bin/devcluster.js', 'bin/node-version.js', 'dist/fixture.cjs', 'dist/version-check.cjs']],
     ['node12.17', modules],
+    ['node20.17', ['dist/stop-tasks.cjs']],
   ])('has no syntax that %s lacks', async (target, files) => {
     for (const file of files) {
       const source = readFileSync(join(root, file), 'utf8');

@@ -1,6 +1,8 @@
 // Finds all processes that belong to a task or a node, even those that have left their parent. Such processes are
 // recognised by a tag: the value of an environment variable that they inherited.
+
 import { closeSync, openSync, readdirSync, readSync } from 'node:fs';
+import { groupByEach } from '../values/group-by.ts';
 import { formatStatPath, type ProcessIdentity, type ProcessStat, parseStat } from './process.ts';
 import { lsof, parsePsTable, ps, psTableArguments } from './ps.ts';
 
@@ -190,7 +192,8 @@ export function findTreeMembers<P extends TaggedProcess>(table: readonly P[], ro
     leaderPids.has(session) ||
     (tag !== undefined && roots.tagged?.(tag));
   const members = new Set(table.filter(belongsToRoots));
-  const children = Map.groupBy(table, ({ parent }) => parent);
+  // `Map.groupBy` is too new for the program that stops tasks; see tsconfig.stop-tasks.json.
+  const children = groupByEach(table, ({ parent }) => [parent]);
   // Iterating over a Set includes elements that are added on the way, so this ends when there are no new descendants.
   for (const member of members) for (const child of children.get(member.pid) ?? []) members.add(child);
   return [...members];
