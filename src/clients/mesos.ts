@@ -148,12 +148,11 @@ export function createMesosClient(
   const agentStates = new WeakMap<MasterState, Map<string, Promise<AgentState>>>();
   /** An agent's state lists all of its tasks, so the lookups that share a master's state share one request. */
   const fetchAgentState = (url: string, master: MasterState): Promise<AgentState> => {
-    const byUrl = agentStates.get(master) ?? new Map<string, Promise<AgentState>>();
-    const response =
-      byUrl.get(url) ??
-      requestAgent(endpoint, url, '/state').then(({ body }) => JSON.parse(body.toString('utf8')) as AgentState);
-    agentStates.set(master, byUrl.set(url, response));
-    return response;
+    return agentStates
+      .getOrInsert(master, new Map())
+      .getOrInsertComputed(url, () =>
+        requestAgent(endpoint, url, '/state').then(({ body }) => JSON.parse(body.toString('utf8')) as AgentState),
+      );
   };
   return {
     state,

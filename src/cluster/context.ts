@@ -53,9 +53,7 @@ export function createClusterContext(options: {
       return detection;
     },
     runtime(kind) {
-      const runtime = runtimes.get(kind) ?? createRuntime(kind, options);
-      runtimes.set(kind, runtime);
-      return runtime;
+      return runtimes.getOrInsertComputed(kind, () => createRuntime(kind, options));
     },
   };
 }

@@ -24,9 +24,9 @@ export function withFetchSettings<R extends Pick<Runtime, 'start'>>(runtime: R, 
   const start: Runtime['start'] = async (plan, unit) => {
     const agent = unit.services.find(({ component, engine }) => component === 'mesos-agent' && engine === 'embedded');
     if (agent) {
-      const write = writes.get(plan) ?? storeFetchSettings(plan, agent.env, options).finally(() => writes.delete(plan));
-      writes.set(plan, write);
-      await write;
+      await writes.getOrInsertComputed(plan, () =>
+        storeFetchSettings(plan, agent.env, options).finally(() => writes.delete(plan)),
+      );
     }
     await runtime.start(plan, unit);
   };

@@ -119,7 +119,6 @@ function getAddresses(records: Records, name: string): string[] {
 
 function addAddresses({ A }: Records, [name, addresses]: NameEntry): void {
   if (addresses.length === 0) return;
-  const nameAddresses = A.get(`${name}.`) ?? new Set();
+  const nameAddresses = A.getOrInsert(`${name}.`, new Set());
   for (const address of addresses) nameAddresses.add(address);
-  A.set(`${name}.`, nameAddresses);
 }

@@ -18,8 +18,7 @@ const maxNames = 4096;
 export function createHostCache(lookup: Lookup, clock: Clock, onChange: () => void): HostCache {
   const entries = new Map<string, { addresses: readonly string[]; lookedUpAt: number; isPending: boolean }>();
   const startLookup = (host: string) => {
-    const entry = entries.get(host) ?? { addresses: [], lookedUpAt: 0, isPending: false };
-    entries.set(host, entry);
+    const entry = entries.getOrInsert(host, { addresses: [], lookedUpAt: 0, isPending: false });
     if (entry.isPending) return;
     entry.isPending = true;
     entry.lookedUpAt = clock.monotonic();

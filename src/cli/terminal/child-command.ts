@@ -1,5 +1,5 @@
-import { constants } from 'node:os';
 import { isatty } from 'node:tty';
+import { convertProcessSignalToExitCode } from 'node:util';
 import { untilAborted } from '#support/async/promises';
 import { DevclusterError } from '#support/errors';
 import { findAbortingSignal } from '#support/processes/aborting-signal';
@@ -53,7 +53,7 @@ export async function startChildCommand(
   if (signal.aborted) void forwardSignal();
   const exitCode = child.then(({ exitCode: code, signal: exitSignal, cause }) => {
     signal.removeEventListener('abort', forwardSignal);
-    if (exitSignal) return 128 + constants.signals[exitSignal];
+    if (exitSignal) return convertProcessSignalToExitCode(exitSignal);
     if (code === undefined) throw notStartedError(file, env, cause);
     return code;
   });

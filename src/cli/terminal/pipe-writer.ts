@@ -1,9 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { Socket } from 'node:net';
-import { constants } from 'node:os';
+import { convertProcessSignalToExitCode } from 'node:util';
 
 /** What a shell reports for a program that has written to a pipe without a reader. */
-export const brokenPipeExitCode = 128 + constants.signals.SIGPIPE;
+export const brokenPipeExitCode = convertProcessSignalToExitCode('SIGPIPE');
 
 export interface PipeWriter {
   write(data: Buffer | string): Promise<void>;

@@ -10,8 +10,7 @@ export function createSourceColors(isEnabled: boolean): (source: string, text?: 
   const colorOf = new Map<string, (typeof colors)[number]>();
   return (source, text = source) => {
     if (!isEnabled) return text;
-    const color = colorOf.get(source) ?? colors[colorOf.size % colors.length]!;
-    colorOf.set(source, color);
+    const color = colorOf.getOrInsert(source, colors[colorOf.size % colors.length]!);
     return styleText(color, text);
   };
 }

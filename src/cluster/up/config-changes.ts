@@ -176,7 +176,7 @@ export function comparePlans(before: ClusterPlan | undefined, after: ClusterPlan
         .filter((unit) => unitsBefore.has(unit.id) && JSON.stringify(unitsBefore.get(unit.id)) !== JSON.stringify(unit))
         .map((unit) => unit.id),
     ),
-    removedNodes: [...namesBefore].filter((name) => !names.has(name)),
-    addedNodes: [...names].filter((name) => !namesBefore.has(name)),
+    removedNodes: [...namesBefore.difference(names)],
+    addedNodes: [...names.difference(namesBefore)],
   };
 }

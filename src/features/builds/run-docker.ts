@@ -58,8 +58,8 @@ const results = new Map<string, ReturnType<typeof runDocker>>();
 /** Runs a command whose output doesn't change, once for all builds. @returns its stdout, or '' if it fails */
 export async function queryDocker(args: readonly string[]): Promise<string> {
   const key = JSON.stringify([args, process.env.PATH, listDockerVariables()]);
-  if (!results.has(key)) results.set(key, runDocker(args, { signal: createTimeoutSignal(30_000) }));
-  const result = await results.get(key)!.catch(() => undefined);
+  const run = () => runDocker(args, { signal: createTimeoutSignal(30_000) });
+  const result = await results.getOrInsertComputed(key, run).catch(() => undefined);
   if (result?.code !== 0) results.delete(key);
   return result?.code === 0 ? result.stdout : '';
 }

@@ -1,6 +1,6 @@
 // Finds the files that git ignores, and that an image has although no `COPY` names them, such as `.env` after `COPY . /app`.
 // A push is refused for these, so they must be certain. Where the Dockerfile leaves a doubt, the image itself is read.
-import { lstat, mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
+import { lstat, mkdtempDisposable, readdir, readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, posix } from 'node:path';
 import { fallBackTo } from '#support/ignored-errors';
@@ -106,14 +106,13 @@ async function selectFilesInImage(
   const container = created.stdout.trim();
   const workdir = (await runDocker(['inspect', '--format', '{{.Config.WorkingDir}}', container])).stdout.trim();
   const found: CopiedFile[] = [];
-  let copies: string | undefined;
   try {
-    copies = await mkdtemp(join(tmpdir(), 'devcluster-image-'));
+    await using copies = await mkdtempDisposable(join(tmpdir(), 'devcluster-image-'));
     for (const [i, file] of files.entries()) {
       // A later `WORKDIR` hides the base image's working folder, which is often the root.
       const paths = new Set([workdir, ''].map((each) => file.imagePath.replace(baseWorkdir, () => each)));
       for (const [j, path] of [...paths].entries()) {
-        const copy = join(copies, `${i}-${j}`);
+        const copy = join(copies.path, `${i}-${j}`);
         await runDocker(['cp', `${container}:${path}`, copy], { signal });
         if (await haveSameContent(copy, join(folder, file.path)).catch(fallBackTo(false))) found.push(file);
       }
@@ -121,7 +120,6 @@ async function selectFilesInImage(
     return found;
   } finally {
     await runDocker(['rm', '--volumes', container]);
-    if (copies) await rm(copies, { recursive: true, force: true });
   }
 }
 

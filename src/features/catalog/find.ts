@@ -1,4 +1,4 @@
-import { mkdtemp, readdir, rm, stat } from 'node:fs/promises';
+import { mkdtempDisposable, readdir, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { DevclusterError, messageOf } from '#support/errors';
@@ -87,24 +87,15 @@ async function withClone<T>(
   use: (entry: CatalogEntry) => Promise<T>,
 ): Promise<T> {
   const { url, name, branch, folder } = parseRepositoryEntry(text);
-  const cloneParent = await mkdtemp(join(scratch, 'devcluster-catalog-'));
-  try {
-    const target = join(cloneParent, name);
-    const args = ['--quiet', '--depth', '1', ...(branch ? ['--branch', branch] : []), '--', url, target];
-    await cloneRepository(args, signal).catch((cause: { stderr?: string }) => {
-      signal.throwIfAborted();
-      throw new DevclusterError(
-        'notFound',
-        'GIT_FAILED',
-        `git can't fetch ${url}: ${cause.stderr || messageOf(cause)}`,
-        {
-          hint: 'Name it as git does, with a branch and a folder if need be: https://example.com/team.git#main:kafka',
-          cause,
-        },
-      );
+  await using cloneParent = await mkdtempDisposable(join(scratch, 'devcluster-catalog-'));
+  const target = join(cloneParent.path, name);
+  const args = ['--quiet', '--depth', '1', ...(branch ? ['--branch', branch] : []), '--', url, target];
+  await cloneRepository(args, signal).catch((cause: { stderr?: string }) => {
+    signal.throwIfAborted();
+    throw new DevclusterError('notFound', 'GIT_FAILED', `git can't fetch ${url}: ${cause.stderr || messageOf(cause)}`, {
+      hint: 'Name it as git does, with a branch and a folder if need be: https://example.com/team.git#main:kafka',
+      cause,
     });
-    return await use({ ...(await readEntry(await assertFolder(join(target, folder), text))), isCopy: true });
-  } finally {
-    await rm(cloneParent, { recursive: true, force: true });
-  }
+  });
+  return await use({ ...(await readEntry(await assertFolder(join(target, folder), text))), isCopy: true });
 }

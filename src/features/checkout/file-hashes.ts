@@ -46,10 +46,9 @@ export async function addFiles(
 }
 
 async function addDigests(hash: Hash, folder: string, names: readonly string[], buffer: Buffer): Promise<void> {
-  const folderDigests = digests.get(folder) ?? new Map<string, Digest>();
+  const folderDigests = digests.getOrInsert(folder, new Map());
   // Clear the cache when it has many entries for deleted files, so that it doesn't grow forever.
   if (folderDigests.size > 2 * names.length) folderDigests.clear();
-  digests.set(folder, folderDigests);
   const settledBefore = Date.now() - timePrecisionMs;
   for (let start = 0; start < names.length; start += batchSize) {
     let batch = '';

@@ -36,7 +36,7 @@ function dropPaths(files: readonly string[], select: (root: string, paths: Set<s
   });
   // git rejects paths in a submodule or behind a link, so query each working tree for its own paths.
   const trees = new Map<string, Set<string>>();
-  for (const { path, root } of entries.flat()) if (root) trees.set(root, (trees.get(root) ?? new Set()).add(path));
+  for (const { path, root } of entries.flat()) if (root) trees.getOrInsert(root, new Set()).add(path);
   const ignored = new Set([...trees].flatMap(([root, all]) => select(root, all)));
   return files.filter((_, i) => !entries[i]?.some(({ path }) => ignored.has(path)));
 }
@@ -63,7 +63,5 @@ function resolveFolder(folder: string, cache: Map<string, ResolvedFolder>): Reso
     if (target !== path) return { ...resolveFolder(target, cache), links: [...links, { path, root }] };
     return { path, root: existsSync(join(path, '.git')) ? path : root, links };
   };
-  const resolved = cache.get(folder) ?? find();
-  cache.set(folder, resolved);
-  return resolved;
+  return cache.getOrInsertComputed(folder, find);
 }

@@ -98,8 +98,7 @@ function linkEntries(entries: readonly Entry[]): void {
     // Of two definitions with one id, the second must still win.
     entry.needs.add(lastDefined.get(id) ?? entry);
     lastDefined.set(id, entry);
-    for (const each of [id, ...parentsOf(id)])
-      entriesById.set(each, (entriesById.get(each) ?? new Set<Entry>()).add(entry));
+    for (const each of [id, ...parentsOf(id)]) entriesById.getOrInsert(each, new Set()).add(entry);
   }
   for (const { dependencies, entry } of members)
     for (const needed of dependencies.flatMap((id) => [...(entriesById.get(id) ?? [])])) entry.needs.add(needed);

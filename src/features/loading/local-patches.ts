@@ -111,5 +111,5 @@ async function listProjectFiles(
     ...folders.flatMap((folder) => projectNames.map((name) => join(folder, name))),
     ...siblings.filter((path) => /\.(json|ya?ml)$/i.test(path)),
   ]);
-  return [...paths].filter((path) => !loadedPaths.has(path));
+  return [...paths.difference(loadedPaths)];
 }

@@ -64,7 +64,7 @@ export function formatFindings(findings: readonly Finding[]): string[] {
   const describe = ({ file, app, field, problem }: Finding) => [file, app, field, problem].filter(Boolean).join(': ');
   for (const each of findings) {
     const remedy = formatRemedy(each);
-    lines.set(remedy, (lines.get(remedy) ?? new Set<string>()).add(describe(each)));
+    lines.getOrInsert(remedy, new Set()).add(describe(each));
   }
   return [...lines].map(([remedy, problems]) => [...problems, remedy].join('\n  '));
 }

@@ -138,8 +138,7 @@ function separateSecretVariables(findings: readonly Finding[], { secrets }: Clus
   return findings.map((finding) => {
     if (finding.kind !== 'secret' || finding.fix?.type !== 'setting') return finding;
     const secret = finding.fix.path[1]!;
-    const env = variables.get(secretPath(secret)) ?? nameSecretVariable(secret, taken);
-    variables.set(secretPath(secret), env);
+    const env = variables.getOrInsertComputed(secretPath(secret), () => nameSecretVariable(secret, taken));
     taken.add(env);
     return { ...finding, fix: setting(finding.fix.path, { env }) };
   });

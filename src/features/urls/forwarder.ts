@@ -81,8 +81,9 @@ export function createAppForwarder(
         throw new DevclusterError('notFound', 'NO_ADDRESS', `${id} has no TCP port on its node`, {
           hint: 'Give it an item in `portDefinitions`, or `"hostPort": 0` in a port mapping or an endpoint.',
         });
-      if (!urls.has(id)) urls.set(id, listen(state, workload, keepsPorts ? choosePort(cluster.record.name, id) : 0));
-      return urls.get(id)!;
+      return urls.getOrInsertComputed(id, () =>
+        listen(state, workload, keepsPorts ? choosePort(cluster.record.name, id) : 0),
+      );
     },
     close() {
       closing.abort();

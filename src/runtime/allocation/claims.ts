@@ -59,8 +59,7 @@ export function readClaims(folder: string, except?: string): Claim[] {
   const ownClaims: Claim[] = [];
   const claimsByOtherUser = new Map<number, Claim[]>();
   for (const { path, resource, uid, cluster } of claimFiles(folder)) {
-    if (uid !== ownUid())
-      claimsByOtherUser.set(uid, [...(claimsByOtherUser.get(uid) ?? []), { resource, cluster: undefined }]);
+    if (uid !== ownUid()) claimsByOtherUser.getOrInsert(uid, []).push({ resource, cluster: undefined });
     else if (cluster === undefined || !folderExists(cluster)) rmSync(path, { force: true });
     else if (cluster !== except) ownClaims.push({ resource, cluster });
   }

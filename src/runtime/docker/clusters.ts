@@ -25,9 +25,8 @@ export async function findClustersInDocker(engine: DockerEngine, root: string, o
     const name = objectLabels?.[labels.cluster] ?? '';
     // Anybody can write labels, and other users or machines of the same engine have their records elsewhere.
     if (!clusterNamePattern.test(name) || objectLabels?.[labels.folder] !== join(root, name)) return;
-    const counts = countsByCluster.get(name) ?? new Map<string, number>();
+    const counts = countsByCluster.getOrInsert(name, new Map());
     counts.set(what, (counts.get(what) ?? 0) + 1);
-    countsByCluster.set(name, counts);
   };
   for (const { State, Labels } of containers)
     count(State === 'running' ? 'running container' : 'stopped container', Labels);

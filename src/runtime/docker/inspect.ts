@@ -65,9 +65,7 @@ export function createInspectionCache(docker: Docker): InspectionCache {
 }
 
 function inspect({ docker, cache }: InspectionCache, id: string): Promise<InspectedContainer | undefined> {
-  const inspected = cache.get(id) ?? inspectContainer(docker, id);
-  cache.set(id, inspected);
-  return inspected;
+  return cache.getOrInsertComputed(id, () => inspectContainer(docker, id));
 }
 
 /**

@@ -170,7 +170,6 @@ async function ensureProgramsVolume(
   const programs = unit.services[0]?.container?.programs;
   if (!programs) return;
   const fillVolume = (docker: Docker) => fillProgramsVolume(docker, plan.name, programs);
-  const volumeFill = volumeFills.get(programs.volume) ?? engine.with(fillVolume);
-  volumeFills.set(programs.volume, volumeFill);
+  const volumeFill = volumeFills.getOrInsertComputed(programs.volume, () => engine.with(fillVolume));
   await volumeFill.finally(() => volumeFills.delete(programs.volume));
 }

@@ -1,4 +1,4 @@
-import { constants } from 'node:os';
+import { convertProcessSignalToExitCode } from 'node:util';
 import { readTaskExecContext } from '#protocols/mesos/task-exec-context';
 import { readTaskRecord } from '#protocols/mesos/task-processes';
 import { adaptCommands } from '#support/command-lines';
@@ -30,7 +30,7 @@ export async function execOnNode(
   const [first = file, ...others] = [...within, file, ...args];
   const result = await execa(first, others, { ...spawnOptions, stdio: 'inherit', reject: false });
   if (result.exitCode !== undefined) return result.exitCode;
-  if (result.signal) return 128 + constants.signals[result.signal as NodeJS.Signals];
+  if (result.signal) return convertProcessSignalToExitCode(result.signal as NodeJS.Signals);
   const isMissing = isMissingProgram(result.cause, first, spawnOptions.env.PATH);
   throw new DevclusterError(
     'missing',

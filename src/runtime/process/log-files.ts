@@ -16,9 +16,7 @@ export function listLogs(folder: string): LogFileSet[] {
   for (const file of valueOr(() => readdirSync(folder), [])) {
     const match = /^(.+)\.log(?:\.(\d+))?$/.exec(file);
     if (!match?.[1]) continue;
-    const set = sets.get(match[1]) ?? [];
-    set.push({ path: join(folder, file), age: Number(match[2] ?? 0) });
-    sets.set(match[1], set);
+    sets.getOrInsert(match[1], []).push({ path: join(folder, file), age: Number(match[2] ?? 0) });
   }
   return [...sets].map(([name, files]) => ({
     name,
@@ -33,36 +31,32 @@ export async function readTail(
   path: string,
   count = Number.POSITIVE_INFINITY,
 ): Promise<{ lines: string[]; end: number; inode: number }> {
-  const file = await open(path, 'r').catch(() => undefined);
+  await using file = await open(path, 'r').catch(() => undefined);
   if (!file) return { lines: [], end: 0, inode: 0 };
-  try {
-    const { size, ino } = await file.stat();
-    let begin = size;
-    let newlines = 0;
-    const chunks: Buffer[] = [];
-    while (begin > 0 && newlines <= count) {
-      const length = Math.min(chunkBytes, begin);
-      const chunk = Buffer.alloc(length);
-      await file.read(chunk, 0, length, begin - length);
-      begin -= length;
-      chunks.unshift(chunk);
-      for (let at = chunk.indexOf(0x0a); at >= 0; at = chunk.indexOf(0x0a, at + 1)) newlines++;
-    }
-    const bytes = Buffer.concat(chunks);
-    // A line that is still being written is left for the next call.
-    const wholeLinesBytes = bytes.lastIndexOf(0x0a) + 1;
-    const lines = bytes.toString('utf8', 0, wholeLinesBytes).split('\n');
-    lines.pop();
-    // Unless the beginning of the file was reached, the first line may be incomplete.
-    if (begin > 0) lines.shift();
-    return {
-      lines: Number.isFinite(count) ? lines.slice(Math.max(0, lines.length - count)) : lines,
-      end: size - (bytes.length - wholeLinesBytes),
-      inode: ino,
-    };
-  } finally {
-    await file.close();
+  const { size, ino } = await file.stat();
+  let begin = size;
+  let newlines = 0;
+  const chunks: Buffer[] = [];
+  while (begin > 0 && newlines <= count) {
+    const length = Math.min(chunkBytes, begin);
+    const chunk = Buffer.alloc(length);
+    await file.read(chunk, 0, length, begin - length);
+    begin -= length;
+    chunks.unshift(chunk);
+    for (let at = chunk.indexOf(0x0a); at >= 0; at = chunk.indexOf(0x0a, at + 1)) newlines++;
   }
+  const bytes = Buffer.concat(chunks);
+  // A line that is still being written is left for the next call.
+  const wholeLinesBytes = bytes.lastIndexOf(0x0a) + 1;
+  const lines = bytes.toString('utf8', 0, wholeLinesBytes).split('\n');
+  lines.pop();
+  // Unless the beginning of the file was reached, the first line may be incomplete.
+  if (begin > 0) lines.shift();
+  return {
+    lines: Number.isFinite(count) ? lines.slice(Math.max(0, lines.length - count)) : lines,
+    end: size - (bytes.length - wholeLinesBytes),
+    inode: ino,
+  };
 }
 
 /** Reads the last `tail` lines of a log with its rotated files, or else all, and returns a cursor for later lines. */
@@ -128,19 +122,15 @@ async function findRotatedFile(path: string, inode: number): Promise<string | un
 }
 
 async function readFrom(path: string, begin: number): Promise<{ lines: string[]; end: number }> {
-  const file = await open(path, 'r').catch(() => undefined);
+  await using file = await open(path, 'r').catch(() => undefined);
   if (!file) return { lines: [], end: begin };
-  try {
-    const { size } = await file.stat();
-    // A file that has shrunk was truncated.
-    const from = size < begin ? 0 : begin;
-    const bytes = Buffer.alloc(size - from);
-    const { bytesRead } = await file.read(bytes, 0, bytes.length, from);
-    const wholeLinesBytes = bytes.subarray(0, bytesRead).lastIndexOf(0x0a) + 1;
-    const lines = bytes.toString('utf8', 0, wholeLinesBytes).split('\n');
-    lines.pop();
-    return { lines, end: from + wholeLinesBytes };
-  } finally {
-    await file.close();
-  }
+  const { size } = await file.stat();
+  // A file that has shrunk was truncated.
+  const from = size < begin ? 0 : begin;
+  const bytes = Buffer.alloc(size - from);
+  const { bytesRead } = await file.read(bytes, 0, bytes.length, from);
+  const wholeLinesBytes = bytes.subarray(0, bytesRead).lastIndexOf(0x0a) + 1;
+  const lines = bytes.toString('utf8', 0, wholeLinesBytes).split('\n');
+  lines.pop();
+  return { lines, end: from + wholeLinesBytes };
 }

@@ -34,8 +34,7 @@ export async function* readLogs(query: NodeLogQuery): AsyncGenerator<LogLine> {
       const newLines: LogLine[] = [];
       for (const set of listSelectedLogs()) {
         const path = set.paths.at(-1) ?? '';
-        let cursor = cursors.get(set.name);
-        if (!cursor) cursors.set(set.name, (cursor = createLogCursor(path)));
+        const cursor = cursors.getOrInsertComputed(set.name, () => createLogCursor(path));
         newLines.push(...toLogLines(sourceOf(set.name), await cursor.next()));
       }
       yield* sortByTime(newLines).filter((line) => (line.time ?? 0) >= since);

@@ -24,7 +24,7 @@ function normalizeLine(line: string): string {
 /** In a shown line, `…` stands for any text. */
 function matchesLine(shown: string, actual: string): boolean {
   const parts = normalizeLine(shown).split('…');
-  const pattern = parts.map((part) => part.replace(/[$()*+.?[\\\]^{|}]/g, '\\$&')).join('.*');
+  const pattern = parts.map((part) => RegExp.escape(part)).join('.*');
   return new RegExp(`^${pattern}$`).test(normalizeLine(actual));
 }
 

@@ -308,10 +308,10 @@ export function resourcesToState(resources: readonly Resource[] | undefined): Re
         state[name] = roundScalar(((state[name] as number | undefined) ?? 0) + (resource.scalar?.value ?? 0));
         break;
       case 'RANGES':
-        ranges.set(name, [...(ranges.get(name) ?? []), ...(resource.ranges?.range ?? [])]);
+        ranges.getOrInsert(name, []).push(...(resource.ranges?.range ?? []));
         break;
       case 'SET':
-        sets.set(name, [...(sets.get(name) ?? []), ...(resource.set?.item ?? [])]);
+        sets.getOrInsert(name, []).push(...(resource.set?.item ?? []));
         break;
       case 'TEXT':
         break;

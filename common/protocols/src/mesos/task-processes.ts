@@ -55,7 +55,7 @@ function upgradeIdentity(leader: ProcessIdentity): ProcessIdentity {
 
 /** The record in a sandbox; undefined if there is none (yet). */
 export async function readTaskRecord(sandbox: string): Promise<TaskRecord | undefined> {
-  const handle = await openRegularFile(join(sandbox, taskRecordFile)).catch(() => undefined);
+  await using handle = await openRegularFile(join(sandbox, taskRecordFile)).catch(() => undefined);
   if (!handle) return undefined;
   try {
     const { buffer, bytesRead } = await handle.read(Buffer.alloc(4096), 0, 4096, 0);
@@ -63,8 +63,6 @@ export async function readTaskRecord(sandbox: string): Promise<TaskRecord | unde
     return record && !record.end ? { leader: upgradeIdentity(record.leader) } : record;
   } catch {
     return undefined;
-  } finally {
-    await handle.close();
   }
 }
 

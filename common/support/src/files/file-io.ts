@@ -171,14 +171,10 @@ const maxFileBytes = 256 << 20;
  * @throws system errors; EINVAL for anything but a regular file, EFBIG for one that is too large
  */
 export async function readRegularFile(path: string): Promise<Buffer> {
-  const file = await openRegularFile(await realpath(path));
-  try {
-    if ((await file.stat()).size > maxFileBytes)
-      throw Object.assign(new Error(`${path} is too large`), { code: 'EFBIG' });
-    return await file.readFile();
-  } finally {
-    await file.close();
-  }
+  await using file = await openRegularFile(await realpath(path));
+  if ((await file.stat()).size > maxFileBytes)
+    throw Object.assign(new Error(`${path} is too large`), { code: 'EFBIG' });
+  return await file.readFile();
 }
 
 /** Lists the folders in `path`, without links to folders. A path that can't be read has none. */

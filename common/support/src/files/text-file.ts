@@ -43,9 +43,9 @@ export async function readTextFile(path: string): Promise<string> {
  */
 export async function readPlainFile(path: string): Promise<Buffer> {
   if (isOpenPipe(path)) {
-    const read = pipes.get(path) ?? readPipe(path === standardInput ? process.stdin : createReadStream(path));
-    pipes.set(path, read);
-    return read;
+    return pipes.getOrInsertComputed(path, () =>
+      readPipe(path === standardInput ? process.stdin : createReadStream(path)),
+    );
   }
   const stats = await stat(path);
   if (stats.isDirectory()) throw new Error('it is a folder');

@@ -235,7 +235,7 @@ function openWatcher(
   };
   try {
     const watcher = watch(folder, { recursive }, (_event, name) => onChange(name ?? '')).on('error', onError);
-    tree.watchers.set(path, [...(tree.watchers.get(path) ?? []), watcher]);
+    tree.watchers.getOrInsert(path, []).push(watcher);
   } catch (error) {
     onError(error);
   }

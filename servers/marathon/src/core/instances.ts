@@ -27,9 +27,7 @@ export function putInstance(marathon: MarathonState, instance: Instance): void {
 export function indexInstance(marathon: MarathonState, instance: Instance): void {
   const before = marathon.instances.get(instance.id);
   marathon.instances.set(instance.id, instance);
-  const siblings = marathon.instancesByApp.get(instance.appId);
-  if (siblings) siblings.set(instance.id, instance);
-  else marathon.instancesByApp.set(instance.appId, new Map([[instance.id, instance]]));
+  marathon.instancesByApp.getOrInsert(instance.appId, new Map()).set(instance.id, instance);
   if (isWaitingForOffer(instance)) addToLaunchQueue(marathon, instance);
   else removeFromLaunchQueue(marathon, instance);
   if (isReleasable(instance)) marathon.releasable.add(instance.id);

@@ -24,7 +24,7 @@ export function updateDemand(marathon: MarathonState, roles: ReadonlySet<string>
   const previousRoles = demand.neededRoles;
   demand.neededRoles = roles;
   if (marathon.framework.subscribedAt === undefined) return;
-  const idleRoles = [...previousRoles].filter((role) => !roles.has(role) && !demand.suppressed.has(role));
+  const idleRoles = [...previousRoles.difference(roles).difference(demand.suppressed)];
   if (idleRoles.length > 0) {
     demand.suppressed = new Set([...demand.suppressed, ...idleRoles]);
     marathon.effects.call({ type: 'SUPPRESS', suppress: { roles: idleRoles } });
@@ -41,12 +41,12 @@ export function updateDemand(marathon: MarathonState, roles: ReadonlySet<string>
 export function reviveOffers(marathon: MarathonState): void {
   const { demand } = marathon;
   demand.reviving = false;
-  const roles = [...demand.toRevive].filter((role) => demand.neededRoles.has(role));
+  const roles = demand.toRevive.intersection(demand.neededRoles);
   demand.toRevive.clear();
-  if (marathon.framework.subscribedAt === undefined || roles.length === 0) return;
+  if (marathon.framework.subscribedAt === undefined || roles.size === 0) return;
   demand.lastRevive = marathon.sources.monotonic();
-  demand.suppressed = new Set([...demand.suppressed].filter((role) => !roles.includes(role)));
-  marathon.effects.call({ type: 'REVIVE', revive: { roles } });
+  demand.suppressed = demand.suppressed.difference(roles);
+  marathon.effects.call({ type: 'REVIVE', revive: { roles: [...roles] } });
 }
 
 /** Revives the roles that were suppressed in the subscription, but have come to need offers since it was sent. */

@@ -106,7 +106,5 @@ const levelsCache = new WeakMap<Group, { readonly levels: readonly (readonly Pat
  * only on earlier ones. Undefined if the graph has a cycle. Dependencies that don't exist are ignored.
  */
 export function dependencyLevels(root: Group): readonly (readonly PathId[])[] | undefined {
-  let cacheEntry = levelsCache.get(root);
-  if (!cacheEntry) levelsCache.set(root, (cacheEntry = { levels: findLevels(root) }));
-  return cacheEntry.levels;
+  return levelsCache.getOrInsertComputed(root, () => ({ levels: findLevels(root) })).levels;
 }

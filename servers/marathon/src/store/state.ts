@@ -151,7 +151,7 @@ function versionsByApp(paths: readonly string[], onDamage: OnInvalidDocument): M
       continue;
     }
     const id = fromSafePath(name.slice(0, colon));
-    versions.set(id, [...(versions.get(id) ?? []), version]);
+    versions.getOrInsert(id, []).push(version);
   }
   for (const ofApp of versions.values()) ofApp.sort((a, b) => a - b);
   return versions;

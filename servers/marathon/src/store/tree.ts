@@ -64,11 +64,9 @@ type Specs = Readonly<Record<PathId, RunSpec>>;
 const storedVersions = new WeakMap<Specs, Readonly<Record<PathId, number>>>();
 
 function versionsOf(specs: Specs): Readonly<Record<PathId, number>> {
-  let versions = storedVersions.get(specs);
-  if (!versions) {
-    versions = Object.fromEntries(Object.values(specs).map(({ id, version }) => [id, Date.parse(version)]));
-    storedVersions.set(specs, versions);
-  }
+  const versions = storedVersions.getOrInsertComputed(specs, () =>
+    Object.fromEntries(Object.values(specs).map(({ id, version }) => [id, Date.parse(version)])),
+  );
   return versions;
 }
 

@@ -17,8 +17,7 @@ export function createProbeJudge(
       unresponsiveSince.delete(node);
       return results;
     }
-    const since = unresponsiveSince.get(node) ?? clock.monotonic();
-    unresponsiveSince.set(node, since);
+    const since = unresponsiveSince.getOrInsert(node, clock.monotonic());
     const isGone =
       results.includes('down') || clock.monotonic() - since >= unresponsiveTimeoutMs + clock.lagAllowanceMs();
     return isGone ? results.map(() => 'down') : results;

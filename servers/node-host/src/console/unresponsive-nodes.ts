@@ -37,8 +37,7 @@ export function createUnresponsiveCheck(
   };
   return async (host, withinMs) => {
     if (!agent) return false;
-    const node = nodes.get(host) ?? { unresponsive: false, at: Number.NEGATIVE_INFINITY };
-    nodes.set(host, node);
+    const node = nodes.getOrInsert(host, { unresponsive: false, at: Number.NEGATIVE_INFINITY });
     if (!node.pendingProbe && now() - node.at >= cacheMs) {
       node.at = now();
       node.pendingProbe = probe(`http://${host}:${splitAddress(agent.address).port}/health`).then((unresponsive) => {

@@ -80,9 +80,7 @@ function openConnection(balancer: Balancer, instance: BackendInstance, client: S
 }
 
 function keepIdleConnection({ idleConnections }: Balancer, { address }: BackendInstance, app: Peer): void {
-  const connections = idleConnections.get(address) ?? [];
-  connections.push(app);
-  idleConnections.set(address, connections);
+  idleConnections.getOrInsert(address, []).push(app);
 }
 
 function takeIdleConnection({ idleConnections }: Balancer, { address }: BackendInstance): Peer | undefined {

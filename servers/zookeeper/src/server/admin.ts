@@ -150,7 +150,7 @@ export function createAdminServer(context: AdminContext, log: Logger): HttpServe
     routes: [
       {
         method: 'GET',
-        path: new RegExp(`^${escapeRegExp(base)}/?$`),
+        path: new RegExp(`^${RegExp.escape(base)}/?$`),
         handler: () => ({
           status: 200,
           headers: { 'content-type': 'text/html' },
@@ -159,7 +159,7 @@ export function createAdminServer(context: AdminContext, log: Logger): HttpServe
       },
       {
         method: 'GET',
-        path: new RegExp(`^${escapeRegExp(base)}/(?<name>[^/]+)$`),
+        path: new RegExp(`^${RegExp.escape(base)}/(?<name>[^/]+)$`),
         handler: ({ params, query }) => {
           const name = params.name!;
           const command = commands.find(({ names }) => names.includes(name));
@@ -172,8 +172,4 @@ export function createAdminServer(context: AdminContext, log: Logger): HttpServe
       },
     ],
   });
-}
-
-function escapeRegExp(text: string): string {
-  return text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&');
 }

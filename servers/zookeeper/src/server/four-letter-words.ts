@@ -71,8 +71,7 @@ const whenServing: Record<string, Word> = {
     for (const [connection, kinds] of watches.byConnection)
       for (const paths of kinds.values())
         for (const path of paths) {
-          const sessions = byPath.get(path) ?? new Set();
-          byPath.set(path, sessions.add(connection.sessionId));
+          byPath.getOrInsert(path, new Set()).add(connection.sessionId);
         }
     let text = '';
     for (const [path, sessions] of byPath)

@@ -61,11 +61,7 @@ export class Watches<C> {
     if (!watchers) this.byPath[kind].set(path, (watchers = new Set()));
     if (watchers.has(connection)) return;
     watchers.add(connection);
-    let pathsByKind = this.byConnection.get(connection);
-    if (!pathsByKind) this.byConnection.set(connection, (pathsByKind = new Map()));
-    let paths = pathsByKind.get(kind);
-    if (!paths) pathsByKind.set(kind, (paths = new Set()));
-    paths.add(path);
+    this.byConnection.getOrInsert(connection, new Map()).getOrInsert(kind, new Set()).add(path);
     this.size += countOf(kind);
   }
 

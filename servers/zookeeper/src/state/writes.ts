@@ -244,9 +244,7 @@ function authorize(context: WriteContext, node: Znode, permission: number): void
 function getCachedPermissions(context: WriteContext, acl: readonly Acl[]): number {
   if (acl.length < 16) return computePermissions(acl, context.identities);
   context.rights ??= new Map();
-  let rights = context.rights.get(acl);
-  if (rights === undefined) context.rights.set(acl, (rights = computePermissions(acl, context.identities)));
-  return rights;
+  return context.rights.getOrInsertComputed(acl, () => computePermissions(acl, context.identities));
 }
 
 function checkVersion(current: number, expected: number): void {

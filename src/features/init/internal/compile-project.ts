@@ -27,7 +27,7 @@ export function openProject(repository: Repository) {
   const [paths, texts] = [new Set(['.']), new Map<string, string>()];
   for (const file of [...repository.files, ...repository.fixtures])
     for (let path = file; !paths.has(path); path = dirname(path)) paths.add(path);
-  const read = (path: string) => texts.get(path) ?? texts.set(path, readText(repository, path) ?? '').get(path)!;
+  const read = (path: string) => texts.getOrInsertComputed(path, () => readText(repository, path) ?? '');
   const has = (...parts: string[]): boolean => paths.has(join(...parts));
   return { ...repository, has, read: (...parts: string[]): string => (has(...parts) ? read(join(...parts)) : '') };
 }
@@ -55,9 +55,7 @@ export function findWrapper(project: Project, folder: string, name: string, need
 export function memoize<T>(compute: (project: Project, folder: string) => T) {
   const caches = new WeakMap<Project, Map<string, T>>();
   return (project: Project, folder = '.'): T => {
-    const cache = caches.get(project) ?? caches.set(project, new Map()).get(project)!;
-    if (!cache.has(folder)) cache.set(folder, compute(project, folder));
-    return cache.get(folder)!;
+    return caches.getOrInsert(project, new Map()).getOrInsertComputed(folder, () => compute(project, folder));
   };
 }
 

@@ -77,8 +77,9 @@ export function createDefaultsFinder(repository: Repository, definitions: Candid
     sources
       .filter(({ text }) => text.includes(name.split('.').at(-1)!))
       .flatMap(({ file, text }) => {
-        if (!parsed.has(file)) parsed.set(file, listValues(file, text));
-        const values = parsed.get(file)!.flatMap(([key, value]) => (key === name && isLiteral(value) ? [value] : []));
+        const values = parsed
+          .getOrInsertComputed(file, () => listValues(file, text))
+          .flatMap(([key, value]) => (key === name && isLiteral(value) ? [value] : []));
         // A CI file may set a variable once for each stage.
         return values.sort((a, b) => findStage(String(a)) - findStage(String(b))).map((value) => ({ value, file }));
       });

@@ -56,7 +56,7 @@ export async function listRepository(root: string, folders: readonly string[]): 
     },
     isInSubmodule: (path) => submodules.some((submodule) => path.startsWith(submodule)),
     files: [...files].sort(),
-    fixtures: [...fixtures].filter((path) => !files.has(path)),
+    fixtures: [...fixtures.difference(files)],
   };
 }
 

@@ -99,7 +99,7 @@ function portFor(exposed: ExposedApp | undefined, host: string, old: string): Co
 /** Whether a VIP is an IP address with a port. Any other VIP is a name, with or without a leading slash. */
 const isAddress = (vip: string) => /^(\d+(\.\d+){3}|\[[\da-f:]+\]):\d+$/i.test(vip);
 
-const patternOf = (address: string) => new RegExp(`(?<![\\d.])${address.replace(/[.[\]]/g, '\\$&')}(?!\\d)`, 'g');
+const patternOf = (address: string) => new RegExp(`(?<![\\d.])${RegExp.escape(address)}(?!\\d)`, 'g');
 
 /** Lists an app's old names: those in Mesos-DNS and DC/OS, with dots or hyphens, and those of its VIPs. */
 function namesOf({ id, ports }: ExposedApp, domain: string): string[] {

@@ -75,6 +75,5 @@ async function isFolderUntouched(
 }
 
 function readGitOnce({ readings, readGit = readGitInfo }: FileCheck, folder: string): ReturnType<GitReader> {
-  if (!readings.has(folder)) readings.set(folder, readGit(folder));
-  return readings.get(folder)!;
+  return readings.getOrInsertComputed(folder, readGit);
 }

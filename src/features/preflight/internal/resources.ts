@@ -107,8 +107,9 @@ export function chooseNodeSize(
       Math.max(0, ...tightResources.map((name) => total[name] / Math.max(1e-9, size[name] - demand[name])));
     const candidateNodeCount = isOnePerNode(workload) || workload.spec.constraints.length > 0 ? 1 : nodeCount;
     const key = JSON.stringify(demand);
-    const filledNodes = filledNodesByDemand.get(key) ?? totals.reduce((sum, total) => sum + nodesFilledBy(total), 0);
-    filledNodesByDemand.set(key, filledNodes);
+    const filledNodes = filledNodesByDemand.getOrInsertComputed(key, () =>
+      totals.reduce((sum, total) => sum + nodesFilledBy(total), 0),
+    );
     return filledNodes <= candidateNodeCount;
   };
   const apps = workloads.filter((workload) => !findsNode(workload)).map(({ id }) => id);

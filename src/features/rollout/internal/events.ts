@@ -245,7 +245,7 @@ function createEndRecorder(isOurs: (app: string) => boolean) {
     observe(event: MarathonEvent) {
       if (event.eventType !== 'status_update_event' || !isOurs(event.appId)) return;
       const { taskId, taskStatus: state } = event;
-      if (state === 'TASK_RUNNING') startTimes.set(taskId, startTimes.get(taskId) ?? performance.now());
+      if (state === 'TASK_RUNNING') startTimes.getOrInsert(taskId, performance.now());
       else if (isTerminal(state as TaskState)) {
         const now = performance.now();
         ends.set(taskId, { state, ranMs: Math.min(now - (startTimes.get(taskId) ?? now), longestStartMs) });

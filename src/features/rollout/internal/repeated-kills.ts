@@ -45,9 +45,7 @@ const minKills = 2;
 export function createKillRecorder(): KillRecorder {
   const records = new Map<string, AppRecord>();
   const getRecord = (id: string) => {
-    const record = records.get(id) ?? { kills: new Map(), healthyVersions: new Set(), unhealthyInstances: new Set() };
-    records.set(id, record);
-    return record;
+    return records.getOrInsert(id, { kills: new Map(), healthyVersions: new Set(), unhealthyInstances: new Set() });
   };
   return {
     observe(event) {

@@ -106,7 +106,7 @@ type Members = Map<string, { position: number; size: number }>;
  * @throws DevclusterError FILE_NOT_READABLE, SNAPSHOT_TOO_NEW, or SNAPSHOT_DAMAGED, also for an ArchiveError of `work`
  */
 export async function withSnapshotFile<T>(path: string, work: (reader: SnapshotReader) => Promise<T>): Promise<T> {
-  const file = await realpath(path)
+  await using file = await realpath(path)
     .then(openRegularFile)
     .catch((cause: unknown) => {
       const reason =
@@ -124,8 +124,6 @@ export async function withSnapshotFile<T>(path: string, work: (reader: SnapshotR
       hint: adaptCommands('Nothing was changed. Use an unchanged copy of what `devcluster snapshot save` has written.'),
       cause: error,
     });
-  } finally {
-    await file.close();
   }
 }
 

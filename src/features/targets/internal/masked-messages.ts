@@ -34,8 +34,7 @@ export function withMaskedMessages(marathon: MarathonClient, shellValues: readon
       if (isUnreachable(error)) textsByVersion.delete(key);
       return undefined;
     };
-    if (!textsByVersion.has(key)) textsByVersion.set(key, fetch().catch(forget));
-    return textsByVersion.get(key)!;
+    return textsByVersion.getOrInsertComputed(key, () => fetch().catch(forget));
   };
   // Everything shows an app's id, so a part of it can't be kept secret.
   const listShellValuesFor = (record: object) => {

@@ -5,9 +5,9 @@ const shownWarnings = new WeakMap<ClusterPlan, Set<string>>();
 
 /** Warns of what a cluster's agents can't do, which `deploy --watch` must not repeat at each save. */
 export function warnOnce({ progress }: OperationContext, plan: ClusterPlan, warnings: readonly string[]): void {
-  const shown = shownWarnings.get(plan) ?? new Set<string>();
+  const shown = shownWarnings.getOrInsert(plan, new Set());
   for (const warning of warnings) {
     if (!shown.has(warning)) progress.warn(warning);
-    shownWarnings.set(plan, shown.add(warning));
+    shown.add(warning);
   }
 }

@@ -101,17 +101,14 @@ const uuid = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/gi;
 function getAppOutput({ apps }: FilterState, taskId: string): AppOutput {
   // The ids of an app's tasks differ in the instance's UUID, and in the number of its incarnation.
   const key = taskId.replace(uuid, '').replace(/\.\d+$/, '');
-  const app = apps.get(key) ?? { firstTaskId: taskId, firstTaskByLine: new Map(), repeats: 0, lastRepeatAt: 0 };
-  apps.set(key, app);
-  return app;
+  return apps.getOrInsert(key, { firstTaskId: taskId, firstTaskByLine: new Map(), repeats: 0, lastRepeatAt: 0 });
 }
 
 /** @returns the task that printed such a line first, which is the given one if the line is new or too long */
 function rememberLine({ firstTaskByLine }: AppOutput, line: string, taskId: string): string {
   if (line.length > limits.lineLength) return taskId;
   const masked = line.replace(varyingPart, '#');
-  const firstTask = firstTaskByLine.get(masked) ?? taskId;
-  firstTaskByLine.set(masked, firstTask);
+  const firstTask = firstTaskByLine.getOrInsert(masked, taskId);
   if (firstTaskByLine.size > limits.linesPerApp) firstTaskByLine.delete(firstTaskByLine.keys().next().value!);
   return firstTask;
 }

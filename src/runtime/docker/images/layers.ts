@@ -52,9 +52,8 @@ export function countLayers(): LayerCount {
     },
     add({ status = '', id, progressDetail }) {
       if (id === undefined || !/^[0-9a-f]{6,64}$/.test(id)) return undefined;
-      const layer = layers.get(id) ?? { done: false, received: 0, total: 0, status };
+      const layer = layers.getOrInsert(id, { done: false, received: 0, total: 0, status });
       layer.status = status;
-      layers.set(id, layer);
       const { current = 0, total = 0 } = progressDetail ?? {};
       if (status === 'Downloading') {
         layer.received = current;

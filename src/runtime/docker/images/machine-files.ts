@@ -1,5 +1,5 @@
 import { existsSync, realpathSync, statSync } from 'node:fs';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { mkdtempDisposable, readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DevclusterError } from '#support/errors';
@@ -92,16 +92,14 @@ const minBytesToStrip = 32 << 20;
  */
 async function withoutSymbols(program: string): Promise<Buffer | undefined> {
   if (statSync(program).size < minBytesToStrip) return undefined;
-  const scratch = await mkdtemp(join(tmpdir(), 'devcluster-image-'));
+  await using scratch = await mkdtempDisposable(join(tmpdir(), 'devcluster-image-'));
   try {
-    const copy = join(scratch, 'program');
+    const copy = join(scratch.path, 'program');
     const execa = await loadExeca();
     await execa('strip', ['--strip-all', '-o', copy, program]);
     return await readFile(copy);
   } catch {
     return undefined;
-  } finally {
-    await rm(scratch, { recursive: true, force: true });
   }
 }
 

@@ -42,7 +42,7 @@ export interface PruneResult {
  */
 export function findOldTags(tags: readonly OwnTag[], used: ReadonlySet<string>, keep: number): OwnTag[] {
   const groups = new Map<string, OwnTag[]>();
-  for (const tag of tags) if (!tag.nameless) groups.set(tag.group, [...(groups.get(tag.group) ?? []), tag]);
+  for (const tag of tags) if (!tag.nameless) groups.getOrInsert(tag.group, []).push(tag);
   const older = [...groups.values()].flatMap((group) =>
     group.sort((a, b) => b.created - a.created || (a.reference < b.reference ? -1 : 1)).slice(keep),
   );

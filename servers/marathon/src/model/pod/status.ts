@@ -143,8 +143,7 @@ function networksOf(tasks: readonly ContainerTask[]): PodInstanceStatus['network
   const byName = new Map<string | undefined, Set<string>>();
   for (const { status } of tasks)
     for (const { name, ip_addresses = [] } of status?.container_status?.network_infos ?? []) {
-      let addresses = byName.get(name);
-      if (!addresses) byName.set(name, (addresses = new Set()));
+      const addresses = byName.getOrInsert(name, new Set());
       for (const { ip_address } of ip_addresses) if (ip_address) addresses.add(ip_address);
     }
   return [...byName].map(([name, addresses]) => ({ ...(name !== undefined && { name }), addresses: [...addresses] }));

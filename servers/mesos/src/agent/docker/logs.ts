@@ -33,12 +33,8 @@ type Stream = (typeof names)[number];
 export async function readLogSizes(sandbox: string): Promise<LogSizes> {
   const [stdout, stderr] = await Promise.all(
     names.map(async (name) => {
-      const file = await openSandboxOutput(sandbox, name);
-      try {
-        return (await file.stat()).size;
-      } finally {
-        await file.close();
-      }
+      await using file = await openSandboxOutput(sandbox, name);
+      return (await file.stat()).size;
     }),
   );
   return { stdout: stdout!, stderr: stderr! };
@@ -175,11 +171,7 @@ function append({ sandbox, files, positions }: Copy, name: Stream, data: Buffer,
 
 /** Opens the sandbox's `stdout` and `stderr` for appending, and closes them when `use` has ended. */
 export async function withOutputFiles(sandbox: string, use: (files: Files) => Promise<void>): Promise<void> {
-  const stdout = await openSandboxOutput(sandbox, 'stdout');
-  try {
-    const stderr = await openSandboxOutput(sandbox, 'stderr');
-    await use({ stdout, stderr }).finally(() => stderr.close());
-  } finally {
-    await stdout.close();
-  }
+  await using stdout = await openSandboxOutput(sandbox, 'stdout');
+  await using stderr = await openSandboxOutput(sandbox, 'stderr');
+  await use({ stdout, stderr });
 }

@@ -65,8 +65,7 @@ export function createContainerWatch(
 
   return {
     watch(container, onEvent) {
-      const listeners = watchers.get(container) ?? new Set();
-      watchers.set(container, listeners.add(onEvent));
+      const listeners = watchers.getOrInsert(container, new Set()).add(onEvent);
       if (!stream && !cancelReconnect) openStream();
       if (outOfMemoryIds.has(container)) onEvent('oom');
       return () => {

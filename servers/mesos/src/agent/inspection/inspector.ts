@@ -39,12 +39,10 @@ export function createInspector(agent: Agent, files: SandboxFiles): Inspector {
 export function observeTask({ agent, observations }: Inspector, inspected: InspectedTask): Observation {
   const { task, executor } = inspected;
   const docker = runsInDocker(agent, task, executor) && agent.docker;
-  const observation = observations.get(task) ?? {
+  return observations.getOrInsertComputed(task, () => ({
     ...inspected,
     view: docker ? docker.createView(inspected) : createProcessView(agent, inspected),
-  };
-  observations.set(task, observation);
-  return observation;
+  }));
 }
 
 export const isTaskRunning = (task: AgentTask) => ['TASK_RUNNING', 'TASK_KILLING'].includes(getTaskState(task));

@@ -65,11 +65,7 @@ async function readHead(path: string): Promise<FileHead | undefined> {
   if (!stats) return undefined;
   const head = { isFolder: stats.isDirectory(), mode: stats.mode, bytes: Buffer.alloc(0) };
   if (!stats.isFile()) return head;
-  const file = await openRegularFile(await realpath(path));
-  try {
-    const { buffer, bytesRead } = await file.read(Buffer.alloc(fileHeadBytes), 0, fileHeadBytes, 0);
-    return { ...head, bytes: buffer.subarray(0, bytesRead) };
-  } finally {
-    await file.close();
-  }
+  await using file = await openRegularFile(await realpath(path));
+  const { buffer, bytesRead } = await file.read(Buffer.alloc(fileHeadBytes), 0, fileHeadBytes, 0);
+  return { ...head, bytes: buffer.subarray(0, bytesRead) };
 }

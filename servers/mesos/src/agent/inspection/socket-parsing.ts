@@ -54,9 +54,8 @@ export function parseProcessUsers(text: string): ProcessUser[] {
 export function parseSocketInodes(text: string): SocketInodes {
   const inodesByPid: SocketInodes = new Map();
   for (const [, pid, inode] of text.matchAll(/\/proc\/(\d+)\/fd\/\d+ -> (?:'?socket:\[(\d+)\])?/g)) {
-    const inodes = inodesByPid.get(Number(pid)) ?? [];
+    const inodes = inodesByPid.getOrInsert(Number(pid), []);
     if (inode) inodes.push(Number(inode));
-    inodesByPid.set(Number(pid), inodes);
   }
   return inodesByPid;
 }

@@ -48,29 +48,25 @@ function storeStart(path: string, start: number): boolean {
  * @throws system errors
  */
 export async function trimOutput(path: string, budget: number, punch = punchHole): Promise<number> {
-  const file = await open(path, constants.O_RDWR | constants.O_NOFOLLOW | constants.O_NONBLOCK);
-  try {
-    const stats = await file.stat();
-    if (!stats.isFile() || stats.nlink > 1) return stats.size;
-    const oldStart = getFirstKeptOffset(path, stats.size);
-    if (oldStart !== readStoredStart(path)) storeStart(path, oldStart);
-    // The note says that output was dropped, but the disk space is still in use: an earlier trim didn't finish.
-    const wasInterrupted = oldStart > 0 && stats.blocks * 512 > 2 * budget;
-    if (stats.size - oldStart <= budget && !wasInterrupted) return oldStart;
-    const half = Math.ceil(budget / 2);
-    const start = await findLineStart(file, Math.max(oldStart, stats.size - half), half);
-    // The note comes first, so that no reader gets zeros. On a full disk it may only succeed afterwards.
-    const isNoted = storeStart(path, start);
-    if (await punch(file.fd, start)) {
-      if (!isNoted) storeStart(path, start);
-      return start;
-    }
-    const startAfterRewrite = rewrite(file.fd, start, Math.min(half, maxRewrittenBytes));
-    storeStart(path, startAfterRewrite);
-    return startAfterRewrite;
-  } finally {
-    await file.close();
+  await using file = await open(path, constants.O_RDWR | constants.O_NOFOLLOW | constants.O_NONBLOCK);
+  const stats = await file.stat();
+  if (!stats.isFile() || stats.nlink > 1) return stats.size;
+  const oldStart = getFirstKeptOffset(path, stats.size);
+  if (oldStart !== readStoredStart(path)) storeStart(path, oldStart);
+  // The note says that output was dropped, but the disk space is still in use: an earlier trim didn't finish.
+  const wasInterrupted = oldStart > 0 && stats.blocks * 512 > 2 * budget;
+  if (stats.size - oldStart <= budget && !wasInterrupted) return oldStart;
+  const half = Math.ceil(budget / 2);
+  const start = await findLineStart(file, Math.max(oldStart, stats.size - half), half);
+  // The note comes first, so that no reader gets zeros. On a full disk it may only succeed afterwards.
+  const isNoted = storeStart(path, start);
+  if (await punch(file.fd, start)) {
+    if (!isNoted) storeStart(path, start);
+    return start;
   }
+  const startAfterRewrite = rewrite(file.fd, start, Math.min(half, maxRewrittenBytes));
+  storeStart(path, startAfterRewrite);
+  return startAfterRewrite;
 }
 
 async function findLineStart(file: FileHandle, from: number, kept: number): Promise<number> {

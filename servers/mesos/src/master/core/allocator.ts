@@ -153,11 +153,7 @@ function createShares(cluster: MesosCluster) {
       [byRole, role],
       [byFramework, `${role}\n${frameworkId}`],
     ] as const) {
-      let amounts = allocations.get(key);
-      if (!amounts) {
-        amounts = new Map();
-        allocations.set(key, amounts);
-      }
+      const amounts = allocations.getOrInsert(key, new Map());
       for (const resource of resources)
         if (resource.scalar) amounts.set(resource.name, (amounts.get(resource.name) ?? 0) + resource.scalar.value);
     }

@@ -73,16 +73,12 @@ export async function readFileChunk(
   length: number | undefined,
 ): Promise<{ size: number; data: Buffer }> {
   try {
-    const handle = await open(path, 'r');
-    try {
-      const { size } = await handle.stat();
-      const maxBytes = length === Number.POSITIVE_INFINITY ? size : Math.min(length ?? maxReadBytes, maxReadBytes);
-      const bytesToRead = Math.max(0, Math.min(size - offset, maxBytes));
-      const { buffer, bytesRead } = await handle.read(Buffer.alloc(bytesToRead), 0, bytesToRead, offset);
-      return { size, data: buffer.subarray(0, bytesRead) };
-    } finally {
-      await handle.close();
-    }
+    await using handle = await open(path, 'r');
+    const { size } = await handle.stat();
+    const maxBytes = length === Number.POSITIVE_INFINITY ? size : Math.min(length ?? maxReadBytes, maxReadBytes);
+    const bytesToRead = Math.max(0, Math.min(size - offset, maxBytes));
+    const { buffer, bytesRead } = await handle.read(Buffer.alloc(bytesToRead), 0, bytesToRead, offset);
+    return { size, data: buffer.subarray(0, bytesRead) };
   } catch (error) {
     if (systemCode(error) === 'ENOENT') throw new HttpError(404, '');
     throw error;

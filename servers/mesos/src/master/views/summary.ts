@@ -106,12 +106,7 @@ export interface RoleUsage {
 export function collectRoleUsage(cluster: MesosCluster): RoleUsage[] {
   const roles = new Map<string, RoleUsage>();
   const getOrCreateUsage = (name: string) => {
-    let usage = roles.get(name);
-    if (!usage) {
-      usage = { name, weight: 1, allocated: [], offered: [], reserved: [], frameworks: [] };
-      roles.set(name, usage);
-    }
-    return usage;
+    return roles.getOrInsert(name, { name, weight: 1, allocated: [], offered: [], reserved: [], frameworks: [] });
   };
   for (const name of cluster.settings.roles ?? []) getOrCreateUsage(name);
   for (const { role, weight } of weightsView(cluster)) getOrCreateUsage(role).weight = weight;
