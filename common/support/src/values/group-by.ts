@@ -13,5 +13,5 @@ export function groupByEach<T, K>(items: Iterable<T>, keysOf: (item: T) => reado
 
 /** Keeps the first item of each key. */
 export function uniqueBy<T>(items: Iterable<T>, keyOf: (item: T) => unknown): T[] {
-  return [...Map.groupBy(items, keyOf).values()].map(([first]) => first!);
+  return [...groupByEach(items, (item) => [keyOf(item)]).values()].map(([first]) => first!);
 }
