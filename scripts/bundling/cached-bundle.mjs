@@ -4,6 +4,7 @@
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
+import Module from 'node:module';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
@@ -45,7 +46,7 @@ export async function buildCachedBundle({ entry, name, dist }) {
     outfile: join(dist, `${name}-main.cjs`),
     write: false,
   });
-  const bundle = escapeNonAscii(outputFiles[0].text);
+  const bundle = Module.wrap(escapeNonAscii(outputFiles[0].text));
   // V8 checks only the length of a cache's source, so the name has its hash.
   const hash = createHash('sha256').update(bundle).digest('hex').slice(0, 16);
   const bundleFile = `${name}-${hash}.cjs`;
@@ -61,7 +62,10 @@ export async function buildCachedBundle({ entry, name, dist }) {
   return { metafile };
 }
 
-/** The loader reads a bundle as Latin-1, and esbuild escapes nothing in regular expressions and tagged templates. */
+/**
+ * One wide character would double the memory that V8 needs for the source, and esbuild escapes nothing in regular
+ * expressions and tagged templates.
+ */
 function escapeNonAscii(code) {
   return code.replace(/[\u0080-\uffff]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }

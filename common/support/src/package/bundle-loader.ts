@@ -1,5 +1,5 @@
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
-import nodeModule, { createRequire } from 'node:module';
+import { createRequire, enableCompileCache } from 'node:module';
 import { dirname } from 'node:path';
 import { Script } from 'node:vm';
 import { valueOr } from '../errors.ts';
@@ -19,12 +19,12 @@ const bundle = `${dirname(__filename)}/${bundleFile}`;
 const isWritingCache = process.argv[1] === __filename && process.argv[2] === '--write-cache';
 
 const cachedData = isWritingCache ? undefined : valueOr(() => readFileSync(locateCache()), undefined);
-// The build leaves only ASCII in the bundle, so the faster decoding has the same result.
-const source = readFileSync(bundle, 'latin1');
+// The bundle is one function with the parameters of a CommonJS module. Wrapping it here would copy megabytes of text.
+const source = readFileSync(bundle, 'utf8');
 // The cache keeps this name, which stack traces show: it must not be that of a folder where the cache was made.
-const script = new Script(nodeModule.wrap(source), { filename: bundleFile, ...(cachedData ? { cachedData } : {}) });
+const script = new Script(source, { filename: bundleFile, ...(cachedData ? { cachedData } : {}) });
 // Node.js can cache further modules by itself.
-if (!isWritingCache && script.cachedDataRejected !== false) nodeModule.enableCompileCache();
+if (!isWritingCache && script.cachedDataRejected !== false) enableCompileCache();
 
 const main = { exports: {} as { loadAll?: () => Promise<void> } };
 script.runInThisContext()(main.exports, createRequire(bundle), main, bundle, dirname(bundle));
