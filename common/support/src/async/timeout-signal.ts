@@ -1,11 +1,12 @@
 import { toTimerDelay } from '../time/timer-limit.ts';
 
 /**
- * Replaces `AbortSignal.timeout()`. On Node.js 20, neither its timer nor `AbortSignal.any()` keeps such a signal alive,
- * so a combined signal never aborts after a garbage collection. A signal with a listener is kept until it aborts.
+ * Replaces `AbortSignal.timeout()`, which node:test's fake timers take over. The library's bundles have a `setTimeout`
+ * that no fake reaches. As with the original, the timer doesn't keep the process alive.
  */
 export function createTimeoutSignal(ms: number): AbortSignal {
-  const signal = AbortSignal.timeout(toTimerDelay(ms));
-  signal.addEventListener('abort', () => {}, { once: true });
-  return signal;
+  const controller = new AbortController();
+  const abort = () => controller.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError'));
+  setTimeout(abort, toTimerDelay(ms)).unref();
+  return controller.signal;
 }

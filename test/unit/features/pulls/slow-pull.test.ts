@@ -6,9 +6,11 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { pullMissingImages } from '../../../../src/features/pulls/pull.ts';
+import { holdTime } from '../../../support/fake-time.ts';
 import { createRecordingContext } from '../recorded-progress.ts';
 
-const deploymentMs = 3_600_000;
+/** This is shorter than the silence after which a pull counts as stalled. */
+const deploymentMs = 60_000;
 
 /** Starts an engine without images, whose pull goes on until the test ends it. */
 async function startEngine() {
@@ -25,23 +27,6 @@ async function startEngine() {
   return { host: `tcp://127.0.0.1:${(server.address() as AddressInfo).port}`, pull: pull.promise, inspections };
 }
 
-/** Replaces `AbortSignal.timeout`, which fake timers don't reach. @returns a function that fires the timeouts up to a time */
-function holdTimeouts(): (untilMs: number) => void {
-  const timeouts: { ms: number; controller: AbortController }[] = [];
-  const spy = vi.spyOn(AbortSignal, 'timeout').mockImplementation((ms) => {
-    const controller = new AbortController();
-    timeouts.push({ ms, controller });
-    return controller.signal;
-  });
-  onTestFinished(() => spy.mockRestore());
-  // With a clock that stands still, the timeouts don't depend on the speed of the machine.
-  const clock = vi.spyOn(performance, 'now').mockReturnValue(0);
-  onTestFinished(() => clock.mockRestore());
-  return (untilMs) => {
-    for (const { ms, controller } of timeouts) if (ms <= untilMs) controller.abort();
-  };
-}
-
 /** Starts a pull, and lets the time pass until a second before the deployment's end. */
 async function outlastDeployment() {
   const engine = await startEngine();
@@ -51,11 +36,12 @@ async function outlastDeployment() {
   const env = { ...context.env, DOCKER_HOST: engine.host, DOCKER_CONFIG: context.cwd };
   const destination = { name: 'own', cluster: { plan: { runtime: 'docker', nodes: [] } } };
   const apps = [{ id: '/web', container: { docker: { image: 'web:1' } } }];
-  const advanceTo = holdTimeouts();
-  const pulling = pullMissingImages({ ...context, env }, destination as never, { apps, deadline: deploymentMs });
+  holdTime();
+  const deadline = performance.now() + deploymentMs;
+  const pulling = pullMissingImages({ ...context, env }, destination as never, { apps, deadline });
   const download = await engine.pull;
-  advanceTo(deploymentMs - 1000);
-  return { available: await pulling, steps, download, inspections: engine.inspections, advanceTo };
+  vi.advanceTimersByTime(deploymentMs - 1000);
+  return { available: await pulling, steps, download, inspections: engine.inspections };
 }
 
 it('leaves the image to the agent while the deployment still has time to be sent', async () => {
@@ -73,7 +59,7 @@ it('keeps downloading after that, so that the agent can take over', async () => 
 });
 
 it('ends the download when the agent has had the time to join it', async () => {
-  const { download, advanceTo } = await outlastDeployment();
-  advanceTo(deploymentMs + 10_000);
+  const { download } = await outlastDeployment();
+  vi.advanceTimersByTime(11_000);
   await expect.poll(() => download.destroyed).toBe(true);
 });

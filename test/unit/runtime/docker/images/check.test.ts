@@ -1,6 +1,7 @@
 import type Docker from 'dockerode';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it } from 'vitest';
 import { checkImage } from '../../../../../src/runtime/docker/images/check.ts';
+import { simulateTime } from '../../../../support/fake-time.ts';
 
 function createEngine(wait: () => Promise<unknown>): Docker {
   const container = { start: async () => {}, remove: async () => {}, wait };
@@ -16,9 +17,9 @@ it.each([
   [5, 120],
   [900, 900],
 ])('with timeouts.up of %s s, gives up after %s s', async (seconds, limit) => {
-  const timeout = vi.spyOn(AbortSignal, 'timeout').mockReturnValue(AbortSignal.abort());
-  onTestFinished(() => timeout.mockRestore());
+  simulateTime();
+  const start = Date.now();
   const engine = createEngine(() => new Promise(() => {}));
   expect((await checkImage(engine, 'image', seconds))?.reason).toContain(`timed out after ${limit} s`);
-  expect(timeout).toHaveBeenCalledWith(limit * 1000);
+  expect(Date.now() - start).toBe(limit * 1000);
 });
