@@ -1,5 +1,5 @@
 // The library runs in the process of tests, which may have fake timers and HTTP mocks. So its bundles, with the packages
-// in them, get timers, clocks and HTTP requests from src/fixture/unmocked.
+// in them, get timers, clocks, HTTP requests and connections from src/fixture/unmocked.
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -9,9 +9,11 @@ const folder = fileURLToPath(new URL('../../src/fixture/unmocked', import.meta.u
 const replacements = {
   http: 'http.ts',
   https: 'https.ts',
+  net: 'net.ts',
   perf_hooks: 'globals.ts',
   timers: 'globals.ts',
   'timers/promises': 'timers-promises.ts',
+  tls: 'tls.ts',
 };
 
 /** @type {import('esbuild').Plugin} */
