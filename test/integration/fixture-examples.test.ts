@@ -10,12 +10,14 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { deadlineMs } from '../support/deadline.ts';
 import { block } from '../support/manual.ts';
 import { installPacked } from '../support/packed-package.ts';
+import { skipped } from '../support/skipped.ts';
 import { watchUncaught } from '../support/uncaught.ts';
 import { createShell } from './shell.ts';
 import { processesNaming } from './workspace.ts';
 
 const packageFolder = fileURLToPath(new URL('../..', import.meta.url));
 const examples = join(packageFolder, 'examples');
+const vitest4 = join(packageFolder, 'test', 'runners', 'node_modules', 'vitest-4');
 const run = promisify(execFile);
 
 let folder: string;
@@ -51,8 +53,8 @@ function killGroup(child: ChildProcess): void {
   }
 }
 
-async function createProject(name: string, from?: string): Promise<void> {
-  project = join(projects, name);
+async function createProject(name: string, from?: string, parent = projects): Promise<void> {
+  project = join(parent, name);
   stateHome = join(folder, `${name}-state`);
   await mkdir(project);
   if (from) await cp(join(examples, from), project, { recursive: true });
@@ -145,6 +147,21 @@ describe('the example for vitest, with the packed package', () => {
     expect(existsSync(join(project, 'test-results'))).toBe(false);
     await untilNothingIsLeft();
   });
+
+  it.skipIf(skipped(existsSync(vitest4), 'the example with vitest 4', 'run `npm install --prefix test/runners`'))(
+    'passes with vitest 4',
+    async () => {
+      const parent = join(folder, 'vitest-4');
+      await installPacked(parent);
+      await symlink(vitest4, join(parent, 'node_modules', 'vitest'));
+      await createProject('older-vitest', 'vitest', parent);
+      const { code, output } = await startVitest().ended;
+      expect(output).toMatch(/RUN +v4\./);
+      expect(output).toMatch(/Tests +50 passed \(50\)/);
+      expect(code).toBe(0);
+      await untilNothingIsLeft();
+    },
+  );
 
   it('leaves nothing behind when it is killed in the middle', async () => {
     await createProject('killed', 'vitest');

@@ -1,16 +1,18 @@
-/** @module-tag release */
 import { execFile } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, readFile, realpath, rm, symlink, writeFile } from 'node:fs/promises';
-import { createServer } from 'node:http';
+import { createServer, type RequestListener } from 'node:http';
+import { createServer as createTlsServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { deadlineMs } from '../support/deadline.ts';
 import { installPacked } from '../support/packed-package.ts';
-import { skipped } from '../support/skipped.ts';
+import { skipped, skippedWithout } from '../support/skipped.ts';
 import { pathsIn, watchUncaught } from '../support/uncaught.ts';
 import { createShell } from './shell.ts';
 import { processesNaming } from './workspace.ts';
@@ -28,7 +30,7 @@ beforeAll(async () => {
   const modules = join(folder, 'node_modules');
   await installPacked(folder);
   await symlink(join(packageFolder, 'node_modules', 'vitest'), join(modules, 'vitest'));
-  for (const name of ['jest', 'jest-29', 'mocha', '@playwright', 'nock', 'msw'])
+  for (const name of ['jest', 'jest-29', 'mocha', '@playwright', 'nock', 'nock-14', 'msw'])
     await symlink(join(others, name), join(modules, name));
 });
 afterAll(async () => {
@@ -74,8 +76,10 @@ const failsBy500 = `
   const env = { DB_PASSWORD: 'Tr0ub' + '4dor-3' };
   await cluster.deploy({ id: 'web', cmd: 'exec node -e "' + server + '"', env, cpus: 0.1, mem: 64 });
   const { tasks: [{ host, ports }] } = await cluster.waitFor('web', ${untilDeadline});
-  const status = await cluster.waitFor(() => new Promise((resolve, reject) =>
-    new ClientRequest({ host, port: ports[0] }, (answer) => resolve(answer.resume().statusCode)).on('error', reject).end()), ${untilDeadline});
+  // The request comes from another process, since this one may have HTTP mocks.
+  const { execFileSync } = process.getBuiltinModule('node:child_process');
+  const request = "http.get('http://" + host + ':' + ports[0] + "', (s) => process.stdout.write(String(s.resume().statusCode)))";
+  const status = await cluster.waitFor(() => execFileSync(process.execPath, ['-e', request], { stdio: 'pipe' }), ${untilDeadline});
   throw new Error('answered ' + status);`;
 
 function expectCause(output: string, test: string): void {
@@ -102,13 +106,21 @@ async function removeKept(project: string, output: string): Promise<string[][]> 
 
 const keep = { DEVCLUSTER_KEEP: '1' };
 
-/** Loads both mocks, so that they refuse every request; `ClientRequest` is the original. */
-const httpMocks = `
-  const { ClientRequest } = require('node:http');
-  require('msw/node').setupServer().listen({ onUnhandledRequest: 'error' });
-  require('nock').disableNetConnect();`;
-const mocksIfInstalled = () =>
-  without('msw') || without('nock') ? `const { ClientRequest } = require('node:http');` : httpMocks;
+const replyWithNock = `nock(url).persist().get('/ping').reply(200, 'mocked');`;
+
+/**
+ * `enable` makes a mock reject every request, and `reply` makes it respond to `/ping` at `url`. nock 15 and msw patch
+ * sockets, and can't be loaded together. nock 14 patches node:http, and is the last that Jest can require.
+ */
+const httpMocks = {
+  nock: { enable: `const nock = require('nock').default; nock.disableNetConnect();`, reply: replyWithNock },
+  'nock-14': { enable: `const nock = require('nock-14'); nock.disableNetConnect();`, reply: replyWithNock },
+  msw: {
+    enable: `const msw = require('msw/node').setupServer(); msw.listen({ onUnhandledFrame: 'error' });`,
+    reply: `msw.use(require('msw').http.get(url + '/ping', () => new Response('mocked')));`,
+  },
+};
+const enableIfInstalled = (name: keyof typeof httpMocks) => (without(name) ? '' : httpMocks[name].enable);
 const withRequire = `import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);`;
 
 /** A wait times out and a deployment gives up. Both need real timers and clocks. */
@@ -206,8 +218,7 @@ describe('in vitest, where a setup file enables fake timers and HTTP mocks, the 
       'vitest.config.mjs': `export default { test: { setupFiles: ['./setup.mjs'], testTimeout: ${deadlineMs}, hookTimeout: ${deadlineMs} } };`,
       'setup.mjs': `${withRequire} import { vi } from 'vitest';
         vi.useFakeTimers({ now: new Date('2020-01-01') });
-        ${mocksIfInstalled()}
-        globalThis.ClientRequest = ClientRequest;`,
+        ${enableIfInstalled('nock')}`,
       'web.test.mjs': file,
     });
   });
@@ -246,7 +257,7 @@ describe('in node:test, where fake timers and HTTP mocks are enabled after the i
     import { before, describe, mock, test } from 'node:test';
     import { useCluster } from 'devcluster/node-test';
     mock.timers.enable();
-    ${mocksIfInstalled()}
+    ${enableIfInstalled('msw')}
     const cluster = await useCluster({ nodes: 1 });
     let later;
     before(() => { later = cluster.waitFor('later', ${untilDeadline}); });
@@ -295,8 +306,7 @@ const runJest = (jest: string, tests: string, more: Record<string, string> = {})
     // Babel is slow to load, so only the newest Jest runs with its default transform.
     'jest.config.js': `module.exports = { fakeTimers: { enableGlobally: true }, testTimeout: ${deadlineMs},
       ${jest === 'jest' ? '' : 'transform: {}'} };`,
-    'web.test.js': `const { ClientRequest } = require('node:http');
-      require('nock').disableNetConnect();
+    'web.test.js': `${httpMocks['nock-14'].enable}
       const { startCluster } = require('devcluster');
       let cluster;
       beforeAll(async () => { cluster = await startCluster({ nodes: 1 }); });
@@ -317,7 +327,7 @@ const runJest = (jest: string, tests: string, more: Record<string, string> = {})
 const reportsOf = (jest: string) => readdir(join(folder, jest, 'test-results', 'devcluster', 'web.test.js'));
 const brokenSuites = ['a-broken-suite-beforeAll', 'a-broken-suite-beforeEach'];
 
-describe.skipIf(without('jest') || without('nock'))('in Jest, the library', () => {
+describe.skipIf(without('jest') || without('nock-14'))('in Jest, the library', () => {
   let output: string;
   beforeAll(async () => {
     output = await runJest('jest', slowTests);
@@ -339,7 +349,7 @@ describe.skipIf(without('jest') || without('nock'))('in Jest, the library', () =
   });
 });
 
-describe.skipIf(without('jest-29') || without('nock'))('in Jest 29, the library', () => {
+describe.skipIf(without('jest-29') || without('nock-14'))('in Jest 29, the library', () => {
   let output: string;
   beforeAll(async () => {
     output = await runJest('jest-29', `test('waits', () => ${waitsInVain}, 2_000);`, {
@@ -365,33 +375,85 @@ describe.skipIf(without('jest-29') || without('nock'))('in Jest 29, the library'
   });
 });
 
-describe('mocks', () => {
-  it("node:test's fake timers from before the import are named at once", async () => {
-    const output = await runIn('early', ['early.js'], {
-      'early.js': `require('node:test').mock.timers.enable();
-        require('devcluster').startCluster().catch((error) => console.log(error.code, error.message));`,
-    });
-    expect(output).toContain("FAKE_TIMERS node:test's fake timers were enabled before devcluster was loaded");
+it("names node:test's fake timers from before the import at once", async () => {
+  const output = await runIn('early', ['early.js'], {
+    'early.js': `require('node:test').mock.timers.enable();
+      require('devcluster').startCluster().catch((error) => console.log(error.code, error.message));`,
+  });
+  expect(output).toContain("FAKE_TIMERS node:test's fake timers were enabled before devcluster was loaded");
+});
+
+const respondAsOldDocker: RequestListener = (_, response) => response.end('{"Version":"1.13","ApiVersion":"1.26"}');
+
+/** Starts an engine that is too old to be used. @returns the variables that select it */
+async function startOldDocker(): Promise<Record<string, string>> {
+  const socket = join(folder, 'docker.sock');
+  const server = createServer(respondAsOldDocker).listen(socket);
+  onTestFinished(() => server[Symbol.asyncDispose]());
+  await once(server, 'listening');
+  return { DOCKER_HOST: `unix://${socket}` };
+}
+
+/** Does the same as `startOldDocker`, with TLS. */
+async function startOldDockerWithTls(): Promise<Record<string, string>> {
+  const cwd = await mkdtemp(join(folder, 'certificates-'));
+  const selfSigned = 'req -x509 -newkey ed25519 -nodes -subj /CN=engine -keyout key.pem -out cert.pem';
+  await run('openssl', [...selfSigned.split(' '), '-addext', 'subjectAltName=IP:127.0.0.1'], { cwd });
+  await symlink('cert.pem', join(cwd, 'ca.pem'));
+  const [key, cert] = await Promise.all(['key.pem', 'cert.pem'].map((name) => readFile(join(cwd, name))));
+  const server = createTlsServer({ key, cert }, respondAsOldDocker).listen(0, '127.0.0.1');
+  onTestFinished(() => server[Symbol.asyncDispose]());
+  await once(server, 'listening');
+  const { port } = server.address() as AddressInfo;
+  return { DOCKER_HOST: `tcp://127.0.0.1:${port}`, DOCKER_TLS_VERIFY: '1', DOCKER_CERT_PATH: cwd };
+}
+
+describe.for(Object.entries(httpMocks))('with %s, loaded before or after it, the library', ([name, mock]) => {
+  /** Runs the code with each order of loading, and so with each of the library's bundles. */
+  async function expectOutput(code: string, expected: string, variables?: Record<string, string>): Promise<void> {
+    const files = {
+      'before.mjs': `${withRequire} ${mock.enable} const { startCluster } = await import('devcluster'); ${code}`,
+      'after.cjs': `const { startCluster } = require('devcluster'); ${mock.enable} (async () => { ${code} })();`,
+    };
+    for (const file of Object.keys(files)) expect(await runIn(name, [file], files, variables), file).toBe(expected);
+  }
+  const startInDocker = `await startCluster({ nodes: 1, runtime: 'docker' }).catch((error) => console.log(error.code));`;
+
+  it.skipIf(without(name))('reaches Docker', async () => {
+    await expectOutput(startInDocker, 'DOCKER_TOO_OLD\n', await startOldDocker());
   });
 
-  it.skipIf(without('nock') || without('msw'))("don't get the requests for Docker", async () => {
-    const socket = join(folder, 'docker.sock');
-    const server = createServer((_, response) => response.end('{"Version":"1.13","ApiVersion":"1.26"}')).listen(socket);
-    const start = `startCluster({ nodes: 1, runtime: 'docker' }).catch((error) => console.log(error.code));`;
-    const files = {
-      'start.mjs': `${withRequire} ${httpMocks} const { startCluster } = await import('devcluster'); ${start}`,
-      'start.cjs': `const { startCluster } = require('devcluster'); ${httpMocks} ${start}`,
-    };
-    try {
-      for (const file of Object.keys(files))
-        expect(await runIn('docker', [file], files, { DOCKER_HOST: `unix://${socket}` })).toBe('DOCKER_TOO_OLD\n');
-    } finally {
-      server.close();
-    }
+  it.skipIf(without(name) || skippedWithout('openssl', 'the library with HTTP mocks and TLS'))(
+    'reaches Docker over TLS',
+    async () => {
+      await expectOutput(startInDocker, 'DOCKER_TOO_OLD\n', await startOldDockerWithTls());
+    },
+  );
+
+  it.skipIf(without(name))("reaches the cluster, while the test's own requests to it stay mocked", async () => {
+    const code = `
+      const cluster = await startCluster({ nodes: 1, runtime: 'process' });
+      const url = cluster.environment.MARATHON_URL;
+      ${mock.reply}
+      await cluster.deploy({ id: 'job', ${small} });
+      const get = (path) => new Promise((resolve) => require('node:http')
+        .get(url + path, async (response) => {
+          const body = (await response.toArray()).join('');
+          resolve(response.statusCode === 200 ? body : 'rejected');
+        })
+        .on('error', () => resolve('rejected')));
+      const [{ id }] = await cluster.marathon.apps();
+      const fetched = await cluster.waitFor(async () => (await fetch(url + '/ping')).text());
+      // msw prints each request that it rejects.
+      console.error = () => {};
+      console.log(id, fetched, await get('/ping'), await get('/v2/apps'));
+      await cluster.reset();
+      await cluster.stop();`;
+    await expectOutput(code, '/job mocked mocked rejected\n');
   });
 });
 
-const required = `const { ClientRequest } = require('node:http'); const { joinCluster, startCluster } = require('devcluster'); let cluster;`;
+const required = `const { joinCluster, startCluster } = require('devcluster'); let cluster;`;
 const start1 = 'cluster = await startCluster({ nodes: 1 });';
 const join1 = 'cluster = await joinCluster({ start: { nodes: 1 } });';
 const leave = 'await cluster.reset(); await cluster.stop();';
