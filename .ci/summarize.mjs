@@ -34,7 +34,7 @@ function writeTimings(tests) {
 }
 
 const suite = mergeReports(['quick', 'extended', 'rest'].map(readReport));
-const tests = [...suite, ...['older-engine', 'newest-node'].flatMap(readReport)];
+const tests = [...suite, ...['older-engine', 'port-blocks'].flatMap(readReport)];
 const marks = readMarks();
 writeTimings(tests);
 const counts = formatCounts(tests, { hasFailed: status !== '0' });

@@ -42,6 +42,13 @@ it('names the ten slowest files, and counts each run of a file once', async () =
   expect(lines.slice(10, 12)).toEqual(['  0:03  2.ts', '']);
 });
 
+it('counts the repetitions with the older engine and with port blocks', async () => {
+  const passed = [createResult('a', 'a.ts')];
+  const failed = [createResult('a', 'a.ts', { state: 'failed' })];
+  const { lines } = await summarize({ rest: passed, 'older-engine': passed, 'port-blocks': failed }, undefined, '1');
+  expect(lines.at(-1)).toBe('tests: 2 passed, 1 failed, 0 skipped');
+});
+
 it('warns of a run that takes more than 15 times as long as `npm test`, which still passes', async () => {
   const reports = { quick: [createResult('a', 'a.ts')] };
   const [within, over] = await Promise.all([1500, 1501].map((end) => summarize(reports, stagesUntil(end))));

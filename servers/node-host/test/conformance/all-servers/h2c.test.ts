@@ -1,6 +1,5 @@
 /** @module-tag extended */
-// Java's HttpClient and `curl --http2` offer an upgrade to h2c with each request. .ci/run also runs this file on the
-// newest Node.js, since versions differ in where the body of such a request arrives.
+// Java's HttpClient and `curl --http2` offer an upgrade to h2c with each request.
 import { once } from 'node:events';
 import { Agent, type IncomingMessage, request } from 'node:http';
 import { text } from 'node:stream/consumers';
