@@ -1,4 +1,4 @@
-// devcluster run -- go test leader_test.go
+// devcluster run -- go test
 package example
 
 import (
