@@ -1,9 +1,10 @@
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { readdir, readFile, writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { listTree } from '#support/files/list-tree';
 import { until } from '../support/eventually.ts';
 import { createHealthChecks } from './health-checks.ts';
 import { bin, createWorkspace, type Workspace } from './workspace.ts';
@@ -12,8 +13,8 @@ describe('a cluster with budgets', () => {
   let workspace: Workspace;
   const files = async (name: string) => {
     const data = join(workspace.stateHome, 'devcluster');
-    const all = await readdir(data, { recursive: true, withFileTypes: true });
-    return all.filter((file) => file.name === name).map((file) => join(file.parentPath, name));
+    const all = await listTree(data);
+    return all.filter(({ dirent }) => dirent.name === name).map(({ path }) => join(data, path));
   };
 
   beforeAll(async () => {

@@ -1,8 +1,9 @@
-import { chmod, readdir, readFile, rm, rmdir, stat } from 'node:fs/promises';
+import { chmod, readFile, rm, rmdir, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError, systemCode } from '#support/errors';
 import { makeFolder, writeFileAtomic } from '#support/files/file-io';
+import { listTree } from '#support/files/list-tree';
 import { publishIgnoredError } from '#support/ignored-errors';
 import { listLongLines } from '#support/secrets/mask';
 import { recordPastValue } from './secret-history.ts';
@@ -42,10 +43,7 @@ export function createSecretStore(folder: string): SecretStore {
   const markerOf = (name: string) => join(dirname(fileOf(name)), `.${basename(fileOf(name))}.fallback`);
   const has = async (name: string) => (await readModifiedTime(fileOf(name))) !== undefined;
   const list = async (): Promise<SecretInfo[]> => {
-    const names = await readdir(folder, { recursive: true }).catch((error: unknown) => {
-      if (systemCode(error) === 'ENOENT') return [];
-      throw error;
-    });
+    const names = (await listTree(folder)).map(({ path }) => path);
     const infos = await Promise.all(
       names
         .filter(isSecretPath)

@@ -1,10 +1,11 @@
-import { readdir, readFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { join, posix } from 'node:path';
 import type Docker from 'dockerode';
 import { nodeFiles, nodeFilesDirInContainers } from '#protocols/devcluster/node-files';
 import { settleAll } from '#support/async/promises';
-import { systemCode } from '#support/errors';
 import { readTextIfExists } from '#support/files/file-io';
+import { listTree } from '#support/files/list-tree';
 import type { ClusterPlan } from '../../topology/types.ts';
 import type { ClusterPaths } from '../paths.ts';
 import { containerName, isHost } from './container-specs.ts';
@@ -20,15 +21,9 @@ export async function readUnhashedFiles({ secretsDir, folder }: ClusterPaths): P
 
 /** The cluster's secrets as files for its nodes. */
 export async function readSecrets(folder: string): Promise<TarEntry[]> {
-  let names: string[];
-  try {
-    names = (await readdir(folder, { withFileTypes: true, recursive: true }))
-      .filter((entry) => entry.isFile())
-      .map((entry) => join(entry.parentPath, entry.name).slice(folder.length + 1));
-  } catch (error) {
-    if (systemCode(error) === 'ENOENT') return [];
-    throw error;
-  }
+  const entries = await listTree(folder);
+  if (entries.length === 0 && !existsSync(folder)) return [];
+  const names = entries.filter(({ dirent }) => dirent.isFile()).map(({ path }) => path);
   const files = await Promise.all(
     names.sort().map(async (name) => ({
       path: `${secretsDir}/${name}`,

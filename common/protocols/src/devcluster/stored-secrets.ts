@@ -1,9 +1,9 @@
-import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readRegularFile } from '#support/files/file-io';
+import { listTree } from '#support/files/list-tree';
 
 /** Reads the values of the cluster's secrets, so that a server can mask them. A folder that can't be read has none. */
 export async function readStoredSecrets(folder: string): Promise<string[]> {
-  const names = await readdir(folder, { recursive: true }).catch(() => []);
-  return Promise.all(names.map((name) => readRegularFile(join(folder, name)).then(String, () => '')));
+  const entries = await listTree(folder).catch(() => []);
+  return Promise.all(entries.map(({ path }) => readRegularFile(join(folder, path)).then(String, () => '')));
 }

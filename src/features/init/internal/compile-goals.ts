@@ -1,7 +1,7 @@
 // Proposes what creates an output outside of the JVM's tools: npm, Go, or the repository's own script.
-import { readdirSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { valueOr } from '#support/errors';
+import { listTreeSync } from '#support/files/list-tree';
 import { type Goal, listCaptures, listTrackedFolders, memoize, type Project, walkUp } from './compile-project.ts';
 
 const knownCompiler = /^((vue-)?tsc|webpack|rollup|esbuild|babel|(vite|ng|nest|react-scripts) build)( [\w./=:-]+)*$/;
@@ -90,11 +90,8 @@ function listStaleOutput(project: Project, folder: string, build: string, output
   // If the image copies only a part of the folder, another program may write that part.
   if (!plainRelativePath.test(outDir) || !walkUp(outDir).includes(output)) return [];
   if (project.has(folder, outDir) || listTrackedFolders(project).has(join(folder, outDir))) return [];
-  const entries = valueOr(
-    () => readdirSync(join(project.root, folder, outDir), { recursive: true, withFileTypes: true }),
-    [],
-  );
-  return entries.every((entry) => entry.isDirectory() || compiledScript.test(entry.name)) ? [outDir] : [];
+  const entries = valueOr(() => listTreeSync(join(project.root, folder, outDir)), []);
+  return entries.every(({ dirent }) => dirent.isDirectory() || compiledScript.test(dirent.name)) ? [outDir] : [];
 }
 
 const platformSuffix = /[-_.]linux([-_]amd64)?$/;

@@ -1,5 +1,6 @@
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { listTreeSync } from '#support/files/list-tree';
 
 /**
  * Lists the files that a Linux distribution's Node.js reads from fixed paths. Official builds have all of this in the
@@ -17,7 +18,7 @@ export function nodeDataFiles(defines: readonly string[], libraries: readonly st
 function withCompanions(builtin: string): string[] {
   const folder = dirname(builtin);
   if (!existsSync(folder)) return [];
-  const names = readdirSync(folder, { recursive: true, encoding: 'utf8' });
+  const names = listTreeSync(folder).map(({ path }) => path);
   return [builtin, ...names.filter((name) => /wasm(\.js)?$/.test(name)).map((name) => join(folder, name))];
 }
 

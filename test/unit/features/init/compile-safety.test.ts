@@ -79,6 +79,13 @@ it.each<[string, string, object, string, string | undefined]>([
   ['no single file', 'dist/config.json', { outDir: 'dist' }, '', undefined],
   ['nothing if it is incremental', 'dist', { outDir: './dist', incremental: true }, '', undefined],
   ['no folder with other files', 'dist', { outDir: 'dist' }, 'mkdir web/dist; touch web/dist/key.pem', undefined],
+  [
+    'its output, whatever a link leads to',
+    'dist',
+    { outDir: 'dist' },
+    'mkdir web/dist; ln -s .. web/dist/a.js',
+    './dist',
+  ],
 ])("TypeScript's step removes %s", async (_, source, compilerOptions, setup, removed) => {
   const { step } = await propose(source, { ...npm(), 'web/tsconfig.json': { compilerOptions } }, { setup });
   expect(/rm -rf (\S+)/.exec(step.before)?.[1]).toBe(removed);

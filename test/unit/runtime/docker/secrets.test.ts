@@ -1,8 +1,9 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type Docker from 'dockerode';
 import { expect, it, onTestFinished } from 'vitest';
+import { readStoredSecrets } from '#protocols/devcluster/stored-secrets';
 import { createSecretStore } from '../../../../src/cluster/data/secret-store.ts';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
 import { putSecrets, readSecrets, readUnhashedFiles } from '../../../../src/runtime/docker/secrets.ts';
@@ -22,6 +23,20 @@ it("all of a cluster's secrets become private files of its nodes, also those wit
     { path: '/run/devcluster/secrets/TOKEN', content: Buffer.from('one'), mode: 0o600 },
     { path: '/run/devcluster/secrets/db/password', content: Buffer.from('two'), mode: 0o600 },
   ]);
+});
+
+it.each<[string, (folder: string) => Promise<unknown[]>]>([
+  ['copied to nodes', async (folder) => (await readSecrets(folder)).filter((entry) => 'content' in entry)],
+  ['listed as secrets', (folder) => createSecretStore(folder).list()],
+  ['read by servers', async (folder) => (await readStoredSecrets(folder)).filter(Boolean)],
+])("the files of a linked folder aren't %s", async (_, read) => {
+  const cluster = await mkdtemp(join(tmpdir(), 'devcluster-secrets-'));
+  onTestFinished(() => rm(cluster, { recursive: true, force: true }));
+  const folder = join(cluster, 'secrets');
+  await createSecretStore(folder).set('db/password', 'own');
+  await createSecretStore(join(cluster, 'other')).set('KEY', 'foreign');
+  await symlink('../other', join(folder, 'link'));
+  expect(await read(folder)).toHaveLength(1);
 });
 
 it("the cluster's certificate authority becomes a private file of its nodes", async () => {
