@@ -5,7 +5,9 @@ import { connect, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import type { Duplex } from 'node:stream';
 import { json } from 'node:stream/consumers';
+import { pipeAfterHeaders } from '#support/http/upgrades';
 
 /** Docker 29.0 speaks these versions. 29.7 accepts 1.40 to 1.55. */
 const oldest = 44;
@@ -83,14 +85,14 @@ export async function startNewerApi(
     );
   });
   // What `docker exec` and `attach` become: bytes in both directions.
-  server.on('upgrade', (asked: IncomingMessage, client: Socket, head: Buffer) => {
+  server.on('upgrade', (asked: IncomingMessage, client: Duplex, head: Buffer) => {
     const way = take(asked.url ?? '/', () => client.destroy());
     if (!way) return;
     const engine = connect(engineSocket);
     const headers = asked.rawHeaders.flatMap((name, i) => (i % 2 ? [] : [`${name}: ${asked.rawHeaders[i + 1]}`]));
     engine.write(`${[`${asked.method} ${way.path} HTTP/1.1`, ...headers].join('\r\n')}\r\n\r\n`);
-    engine.write(head);
-    engine.pipe(client).pipe(engine);
+    pipeAfterHeaders({ request: asked, stream: client, head }, engine);
+    engine.pipe(client);
     for (const [one, other] of [
       [engine, client],
       [client, engine],

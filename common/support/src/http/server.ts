@@ -11,7 +11,7 @@ import type { Network } from '../net/network.ts';
 import type { Credentials } from '../secrets/credentials.ts';
 import { checkCrossSiteRequest, isJsonpRequest, type PageRules } from './cross-site.ts';
 import { serveHalfClosedClients } from './half-close.ts';
-import { WebSocketOnlyRequest } from './websocket-only.ts';
+import { requestsWebSocket } from './upgrades.ts';
 
 /** A request for handlers. `params` are the named groups of the route's pattern, percent-decoded. */
 export interface HttpRequest {
@@ -129,7 +129,8 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
   const settings = {
     keepAliveTimeout: 75_000,
     requestTimeout: 0,
-    ...(options.upgrade && { IncomingMessage: WebSocketOnlyRequest }),
+    // Java's HttpClient and `curl --http2` offer h2c with ordinary requests, which have to reach the routes.
+    shouldUpgradeCallback: (raw: IncomingMessage) => options.upgrade !== undefined && requestsWebSocket(raw.headers),
   };
   let network: Network | undefined;
   const listener = (raw: IncomingMessage, response: ServerResponse) =>

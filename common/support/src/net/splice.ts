@@ -8,7 +8,7 @@ import type { Socket } from 'node:net';
 export async function spliceSockets(
   client: Socket,
   opening: Socket | Promise<Socket>,
-  relayClientData?: () => void,
+  relayClientData?: (upstream: Socket) => void,
 ): Promise<void> {
   client.on('error', () => {});
   const upstream = await Promise.resolve(opening).catch(() => undefined);
@@ -20,7 +20,7 @@ export async function spliceSockets(
     const passOnAbort = () => (from.readableEnded && from.writableFinished) || to.resetAndDestroy();
     from.on('error', () => {}).once('close', passOnAbort);
     if (from.destroyed) passOnAbort();
-    else if (from === client && relayClientData) relayClientData();
+    else if (from === client && relayClientData) relayClientData(upstream);
     else from.pipe(to);
   }
 }

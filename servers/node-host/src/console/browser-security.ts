@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import { hasHost } from '#support/http/cross-site';
-import { requestsWebSocket } from '#support/http/websocket-only';
+import { requestsWebSocket } from '#support/http/upgrades';
 
 /**
  * The page's Content-Security-Policy: what it may load, and that no other page may embed it.

@@ -4,6 +4,7 @@ import { createServer as createHttpServer, request } from 'node:http';
 import { type AddressInfo, connect, createServer, isIPv4, type Server, type Socket } from 'node:net';
 import type { AppDefinition } from '#protocols/marathon/types';
 import { messageOf } from '#support/errors';
+import { pipeAfterHeaders } from '#support/http/upgrades';
 import type { Network } from '#support/net/network';
 import { spliceSockets } from '#support/net/splice';
 import { isForwarded, lookUpName } from '../../../cluster/dns/look-up.ts';
@@ -108,9 +109,13 @@ function createVirtualHostProxy(host: string, open: () => Promise<Socket>): Serv
     response.once('close', () => socket.destroy());
     incoming.pipe(outgoing);
   });
-  return server.on('upgrade', ({ method, url, headers }, client: Socket, head) => {
+  return server.on('upgrade', (incoming, stream, head) => {
+    const { method, url, headers, socket: client } = incoming;
     const lines = Object.entries({ ...headers, host }).map(([name, value]) => `${name}: ${value}\r\n`);
-    client.unshift(Buffer.concat([Buffer.from(`${method} ${url} HTTP/1.1\r\n${lines.join('')}\r\n`, 'latin1'), head]));
-    void spliceSockets(client, open());
+    stream.on('error', () => {});
+    void spliceSockets(client, open(), (upstream) => {
+      upstream.write(`${method} ${url} HTTP/1.1\r\n${lines.join('')}\r\n`, 'latin1');
+      pipeAfterHeaders({ request: incoming, stream, head }, upstream);
+    });
   });
 }

@@ -123,6 +123,47 @@ it("passes a WebSocket's upgrade request to the load balancer, with the original
   expect(await send(hostname, port, request(host))).toBe(request(nodeAddress));
 });
 
+describe('an upgrade request with a body', () => {
+  const formatHead = (host: string, framing: string) =>
+    `POST /orders HTTP/1.1\r\nhost: ${host}\r\nconnection: Upgrade\r\nupgrade: tcp\r\n${framing}\r\n\r\n`;
+
+  /** Sends the headers and the first part, and waits until the load balancer has begun to echo them. */
+  async function startRequest(framing: string, firstPart: string) {
+    const { forward, leader } = await startSession();
+    const { hostname, port, host } = await forward(`http://${nodeAddress}/orders`);
+    const client = connect(Number(port), hostname).on('error', () => {});
+    onTestFinished(() => void client.destroy());
+    const chunks: Buffer[] = [];
+    client.on('data', (chunk: Buffer) => chunks.push(chunk)).write(formatHead(host, framing) + firstPart);
+    await once(client, 'data');
+    return { client, leader, readEcho: () => chunks.join('') };
+  }
+
+  it.each([
+    ['with the headers', 'content-length: 5', 'orderfirst', 'second'],
+    ['in two parts', 'content-length: 5', 'or', 'derfirst'],
+    ['in chunks', 'transfer-encoding: chunked', '2\r\nor\r\n', 'a\r\nder of tea\r\n0\r\n\r\nfirst'],
+  ])('passes on a body that arrives %s, and then the later data', async (_, framing, firstPart, rest) => {
+    const { client, readEcho } = await startRequest(framing, firstPart);
+    await once(client.end(rest), 'close');
+    expect(readEcho()).toBe(formatHead(nodeAddress, framing) + firstPart + rest);
+  });
+
+  it.each(['end', 'resetAndDestroy'] as const)('ends at the balancer after `%s` within the body', async (stop) => {
+    const { client, leader } = await startRequest('content-length: 5', 'or');
+    const closed = new Promise((resolve) => leader.tunnels[0]!.socket.once('close', resolve));
+    client[stop]();
+    await closed;
+  });
+
+  it('is reset if the leader refuses the tunnel before the body has arrived', async () => {
+    const { forward, leader } = await startSession();
+    leader.status = 502;
+    const { hostname, port, host } = await forward(`http://${nodeAddress}/orders`);
+    await expect(send(hostname, port, formatHead(host, 'content-length: 5'))).rejects.toThrow('ECONNRESET');
+  });
+});
+
 it.skipIf(noRange)('listens only at the loopback address that it names', async () => {
   const { port } = await (await startSession()).forward(`http://${nodeAddress}:8080`);
   expect(await send('127.0.0.1', port, 'hello')).toBe('hello');
