@@ -5,6 +5,7 @@ import { mkdir, rm, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { expect, onTestFinished } from 'vitest';
+import { findSharedLibraries, loaderCache } from '../../src/runtime/docker/images/libraries.ts';
 import { deadlineMs } from '../support/deadline.ts';
 import { packInto } from '../support/packed-package.ts';
 import { createDockerWorkspace, type DockerWorkspace, nodeImage } from './cluster.ts';
@@ -70,7 +71,7 @@ export async function createRecipeJob({ files = {}, owner }: { files?: Files; ow
   const home = `/home/${name}`;
   const project = `/job/${workspace.cluster}`;
   const tools = join(workspace.folder, 'tools');
-  const borrowed = [...(await createJobTools(tools)), packageFolder, '/usr', '/etc/alternatives', '/etc/ld.so.cache'];
+  const borrowed = [...(await createJobTools(tools)), packageFolder, '/usr', '/etc/alternatives', loaderCache];
   const variables = { HOME: home, PATH: '/job/tools', GITHUB_WORKSPACE: project, CI_JOB_ID: workspace.cluster };
   onTestFinished(async () => {
     await testEngine.removeAll(name);
@@ -129,7 +130,10 @@ async function createJobTools(folder: string): Promise<string[]> {
   const docker = await locate('docker');
   const aptGet = `#!/bin/sh\ncase "$* " in install*' docker-cli '*) /bin/ln -s '${docker}' /job/tools/docker;; esac\n`;
   await writeFile(join(folder, 'apt-get'), aptGet, { mode: 0o755 });
-  return [process.execPath, docker, dirname(dirname(await locate('npm')))];
+  const { files } = await findSharedLibraries([process.execPath, docker].map((path) => ({ source: path, path })));
+  // The job has all of /usr already.
+  const libraries = files.map(({ path }) => path).filter((path) => !realpathSync(dirname(path)).startsWith('/usr/'));
+  return [process.execPath, docker, ...libraries, dirname(dirname(await locate('npm')))];
 }
 
 async function runShell(

@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process';
-import { closeSync, openSync, readdirSync, readlinkSync, readSync, realpathSync, statSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readdirSync, readlinkSync, readSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { loaderCache } from '../../../src/runtime/docker/images/libraries.ts';
 
 /** A file, folder or link of an image. Paths begin without a slash, as in a tar archive. */
 export type Entry =
@@ -14,10 +15,10 @@ export const link = (path: string, to: string): Entry => ({ type: 'link', path, 
 export const text = (path: string, content: string, mode = 0o644): Entry => ({ type: 'text', path, content, mode });
 export const script = (path: string, content: string): Entry => text(path, content, 0o755);
 
-/** A program of this machine under another path, with all shared libraries it needs. */
+/** A program of this machine under another path, with its shared libraries and the cache by which the loader finds them. */
 export function program(source: string, path = within(source)): Entry[] {
   const real = realpathSync(source);
-  return [copy(real, path), ...libraries(real)];
+  return [copy(real, path), ...libraries(real), ...(existsSync(loaderCache) ? [copy(loaderCache)] : [])];
 }
 
 /**

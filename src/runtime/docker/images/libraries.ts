@@ -10,6 +10,9 @@ export interface ImageFile {
   path: string;
 }
 
+/** The loader's index of libraries. Without it, an image's programs miss those outside of the loader's own folders. */
+export const loaderCache = '/etc/ld.so.cache';
+
 /** Libraries that the C library loads at runtime. */
 const runtimeLibraries = ['libnss_files.so.2', 'libnss_dns.so.2', 'libresolv.so.2'];
 

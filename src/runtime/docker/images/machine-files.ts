@@ -6,12 +6,11 @@ import { DevclusterError } from '#support/errors';
 import { loadExeca } from '#support/processes/load-execa';
 import { formatRuntimeOption } from '#support/wording';
 import type { TarEntry } from '../engine/archive.ts';
-import { findSharedLibraries } from './libraries.ts';
+import { findSharedLibraries, loaderCache } from './libraries.ts';
 import { findTool, toolFolders, tools } from './machine-tools.ts';
 import { nodeDataFiles } from './node-data.ts';
 
-/** The trusted certificates, and the loader's index of libraries, by which it finds those outside of its own folders. */
-const systemFiles = ['/etc/ssl/certs/ca-certificates.crt', '/etc/ld.so.cache'];
+const systemFiles = ['/etc/ssl/certs/ca-certificates.crt', loaderCache];
 
 const generatedFiles: Readonly<Record<string, string>> = {
   '/etc/passwd':
