@@ -190,7 +190,7 @@ describe.skipIf(none)('real agents on one engine', () => {
         const { Id, Name, State, HostConfig, NetworkSettings } = await inspect(kind);
         expect({ Id, Name }).toEqual({ Id: expect.stringMatching(/^[0-9a-f]{64}$/), Name: `/${nameOf(kind)}` });
         // The agent sees that process and waits for its end.
-        expect(await inAgent(1, ['cat', `/proc/${State.Pid}/comm`])).toBe('node\n');
+        expect(await inAgent(1, ['cat', `/proc/${State.Pid}/comm`])).toBe('node-MainThread\n');
         const mode = HostConfig.NetworkMode;
         const address = NetworkSettings.Networks[mode]?.IPAddress ?? NetworkSettings.IPAddress;
         expect(address).toMatch(kind === 'host' ? /^$/ : /^\d+\.\d+\.\d+\.\d+$/);
