@@ -1,5 +1,5 @@
 // Finds the releases in this repository's history, and builds them.
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { isolateSettings } from '../support/isolate-settings.mjs';
@@ -21,6 +21,7 @@ export async function buildCommit(commit, folder, signal) {
   const hash = await readOutput('git', ['-C', root, 'rev-parse', `${commit}^{commit}`]);
   await readOutput('git', ['clone', '--quiet', '--no-checkout', root, folder], { signal });
   await readOutput('git', ['-C', folder, 'checkout', '--quiet', hash], { signal });
+  addLoaderCache(folder);
   // npm needs the user's registry, proxy and cache.
   const env = Object.fromEntries(userVariables.filter(([name]) => !/^(GIT_|DEVCLUSTER_|NODE_ENV$)/.test(name)));
   const install = ['ci', '--include=dev', '--include=optional', '--no-audit', '--no-fund', '--prefer-offline'];
@@ -28,4 +29,18 @@ export async function buildCommit(commit, folder, signal) {
   // With `ignore-scripts`, the installation hasn't built anything.
   if (!existsSync(join(folder, 'dist'))) await readOutput('npm', ['run', 'prepare'], { cwd: folder, signal });
   return folder;
+}
+
+/**
+ * The node images of the three releases 0.1.0 lack the loader's cache, so Node.js can't start in them if its libraries
+ * are outside of the loader's own folders. This adds the cache beside the certificates, as later releases do.
+ */
+function addLoaderCache(clone) {
+  const certificates = '...(existsSync(certificates) ? [file(certificates, certificates, 0o644)] : []),';
+  const cache = certificates.replaceAll('certificates', "'/etc/ld.so.cache'");
+  const files = ['machine-files.ts', 'images/machine-files.ts'].map((name) => join(clone, 'src/runtime/docker', name));
+  for (const file of files.filter(existsSync)) {
+    const source = readFileSync(file, 'utf8');
+    if (source.includes(certificates)) writeFileSync(file, source.replace(certificates, `${certificates} ${cache}`));
+  }
 }
