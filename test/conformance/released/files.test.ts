@@ -13,7 +13,10 @@ describe.each(releases)('of a user of %s', (commit) => {
   test('the targets are known without the default for all folders, and their file names the build that changes it', async () => {
     const file = join(folder, 'targets.json');
     const list = await readTargets(file);
+    // From 0.14.0 on, a default belongs to a folder, and is kept.
+    const { defaults } = JSON.parse(read('targets.json'));
     expect(list).toEqual({
+      defaults,
       targets: {
         shared: { url: expect.stringMatching(/^http:.*:8080$/), credentials: { user: 'ann', password: 'pass' } },
       },
