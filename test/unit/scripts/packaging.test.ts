@@ -52,7 +52,7 @@ it('builds again only after a source or the version of Node.js has changed', asy
     await writeFile(join(folder, sources, 'new.ts'), '');
     expect([builds(), builds()], sources).toEqual([true, false]);
   }
-  expect(builds(await pretendNode(folder, { version: '24.1.0' }))).toBe(true);
+  expect(builds(await pretendNode(folder, { version: '99.1.0' }))).toBe(true);
 });
 
 it('says what to run when the build tools are missing', () => {
