@@ -15,6 +15,7 @@ import { openMarathonEvents, SubscriptionError } from '#protocols/marathon/event
 import { buildAppPath, encodePathId, findReadableGroup } from '#protocols/marathon/id-routes';
 import { showKillingParameter } from '#protocols/marathon/killing';
 import type { PodJson, PodStatus, QueuePodItem } from '#protocols/marathon/pods';
+import { withoutStaleHealth } from '#protocols/marathon/stale-health';
 import { type StopTimes, stopTimesPath } from '#protocols/marathon/stop-times';
 import type {
   AppInfo,
@@ -112,6 +113,8 @@ export interface MarathonClient {
   workloads(): Promise<Workload[]>;
   /** Kills tasks, forgets their instances, and destroys their volumes. Only `wipeFailedUpgrades` may call this. @internal */
   wipeTasks(ids: readonly string[]): Promise<unknown>;
+  /** Kills tasks, and lowers their apps' instances by as many. It cancels the apps' deployments. @internal */
+  killAndScale(taskIds: readonly string[]): Promise<unknown>;
   /** Fetches the embedded Marathon's activity log; undefined if this Marathon keeps none. @internal */
   activity(query: ActivityQuery): Promise<DefaultActivity | undefined>;
   /** Removes a group's entries from the activity log, and returns them. @internal */
@@ -159,7 +162,7 @@ export function createMarathonClient(endpoint: ServiceEndpoint): MarathonClient 
   };
   const listApps = async (idPart: string | undefined, ...parameters: string[]) => {
     const query = [...parameters, ...(idPart ? [`id=${encodeURIComponent(idPart)}`] : [])].join('&');
-    return (await call<{ apps: AppInfo[] }>('GET', `/v2/apps${query && `?${query}`}`)).apps;
+    return (await call<{ apps: AppInfo[] }>('GET', `/v2/apps${query && `?${query}`}`)).apps.map(withoutStaleHealth);
   };
   const client: MarathonClient = {
     info: () => call('GET', '/v2/info'),
@@ -167,7 +170,8 @@ export function createMarathonClient(endpoint: ServiceEndpoint): MarathonClient 
     apps: (idPart?: string) => listApps(idPart),
     appsWithTasks: (idPart?: string) => listApps(idPart, 'embed=apps.tasks', 'embed=apps.lastTaskFailure'),
     // For `/` and `/shop/*`, Marathon responds with a list of apps.
-    app: async (id) => (await call<{ app?: AppInfo }>('GET', appPath(id))).app ?? throwNotFound('App', id),
+    app: async (id) =>
+      withoutStaleHealth((await call<{ app?: AppInfo }>('GET', appPath(id))).app ?? throwNotFound('App', id)),
     pods: async () => (await ifFound(call<PodStatus[]>('GET', '/v2/pods/::status'))) ?? [],
     group: (id) => fetchGroup(toAbsoluteId(requireWholePath(id)), (path) => call('GET', path)),
     tasks: async () => (await call<{ tasks: Task[] }>('GET', '/v2/tasks')).tasks,
@@ -211,9 +215,10 @@ export function createMarathonClient(endpoint: ServiceEndpoint): MarathonClient 
         ),
         ifFound(call<PodStatus[]>('GET', `/v2/pods/::status?${showKillingParameter}`)),
       ]);
-      return [...apps, ...pods];
+      return [...apps.map(withoutStaleHealth), ...pods];
     },
     wipeTasks: (ids) => call('POST', '/v2/tasks/delete?wipe=true', { ids }),
+    killAndScale: (ids) => call('POST', '/v2/tasks/delete?scale=true&force=true', { ids }),
     activity: (query) => requestActivity(endpoint, 'GET', query),
     clearActivity: (app) => requestActivity(endpoint, 'DELETE', { app }),
     stopTimes: () => ifFound(call('GET', stopTimesPath)),

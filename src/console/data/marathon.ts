@@ -8,6 +8,7 @@ import {
 } from '#protocols/marathon/activity';
 import { buildAppPath } from '#protocols/marathon/id-routes';
 import type { PodJson, PodStatus, QueuePodItem } from '#protocols/marathon/pods';
+import { withoutStaleHealth } from '#protocols/marathon/stale-health';
 import type { AppInfo, AppJson, DeploymentInfo, MarathonInfo, QueueItem } from '#protocols/marathon/types';
 import { getJson, RequestError } from './requests.ts';
 
@@ -16,14 +17,14 @@ const embedQuery = 'embed=apps.tasks&embed=apps.lastTaskFailure&embed=apps.count
 /** All apps, by their ids. */
 export async function readApps(): Promise<ReadonlyMap<string, AppInfo>> {
   const { apps } = await getJson<{ apps: AppInfo[] }>(`marathon/v2/apps?${embedQuery}`);
-  return new Map(apps.map((app) => [app.id, app]));
+  return new Map(apps.map((app) => [app.id, withoutStaleHealth(app)]));
 }
 
 /** The requested apps; undefined stands for those that don't exist (any more). */
 export async function readSomeApps(ids: Iterable<string>): Promise<ReadonlyMap<string, AppInfo | undefined>> {
   const read = async (id: string) => {
     const response = await unlessMissing(getJson<{ app: AppInfo }>(`marathon${buildAppPath(id)}`), undefined);
-    return [id, response?.app] as const;
+    return [id, response?.app && withoutStaleHealth(response.app)] as const;
   };
   return new Map(await Promise.all([...ids].map(read)));
 }
@@ -32,6 +33,15 @@ export async function readSomeApps(ids: Iterable<string>): Promise<ReadonlyMap<s
 export async function readPods(): Promise<ReadonlyMap<string, PodStatus>> {
   const pods = await unlessMissing(getJson<PodStatus[]>('marathon/v2/pods/::status'), []);
   return new Map(pods.map((pod) => [pod.id, pod]));
+}
+
+export const buildVersionsPath = (id: string, isPod: boolean) =>
+  isPod ? `/v2/pods${encodeURI(id)}::versions` : `${buildAppPath(id)}/versions`;
+
+/** The versions that Marathon has kept of an app or pod, newest first. */
+export async function readVersions(id: string, isPod: boolean, signal?: AbortSignal): Promise<string[]> {
+  const response = await getJson<string[] | { versions: string[] }>(`marathon${buildVersionsPath(id, isPod)}`, signal);
+  return [...('versions' in response ? response.versions : response)].sort().reverse();
 }
 
 export function readVersion(id: string, version: string): Promise<AppJson> {
