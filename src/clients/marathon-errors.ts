@@ -68,7 +68,7 @@ function formatErrorDetails({ details }: ErrorBody, sent: unknown): string[] {
 function hintOnLock(): string {
   return chooseWording({
     cli: `Wait until the other deployment is done, then ${describeNextAttempt('try again')}.`,
-    library: 'Wait for the other deployment, or undo it with cluster.marathon.cancelDeployment(id).',
+    library: 'Wait for the other deployment, or replace it by passing { force: true }.',
   });
 }
 

@@ -1,5 +1,7 @@
 // The buttons that change an app do what they show, and ask first where a change costs data or healthy tasks.
 
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import type { Browser, BrowserContext, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { omitResponseFields } from '#protocols/marathon/app-fields';
@@ -139,22 +141,64 @@ describe.skipIf(noBrowser)('changes in the console', () => {
     await expect.poll(() => readApp('data/db')).toBeUndefined();
   });
 
-  it('names the version that Undo restores, and leads to Roll back if that has failed', async () => {
+  it('lets Undo pass over a version that has failed, and keeps the history in order', async () => {
     await deploy('twice', checked);
     const page = await visit('deployments');
     for (const code of [3, 4]) {
-      await put('apps/twice', { cmd: `exit ${code}` });
+      await put('apps/twice', { cmd: `exit ${code}`, instances: 2 });
       await page.getByText(`exited with ${code}`).first().waitFor();
     }
+    const failed = (await readApp('twice'))!;
     await clickInDeployment(page, '/twice', 'Undo');
     const dialog = page.getByRole('dialog');
-    await dialog.getByText('cmd: "exit 4" → "exit 3"').waitFor();
-    await dialog.getByText('That version has failed: exited with 3').waitFor();
+    await dialog.getByText(`cmd: "exit 4" → "${checked.cmd}"`).waitFor();
+    await dialog.getByText('This skips 1 version that failed.').waitFor();
     expect(await barriers(page)).toEqual([]);
-    await dialog.getByRole('link').click();
+    await confirm(page, 'Undo');
+    await expect.poll(() => readApp('twice')).toMatchObject({ cmd: checked.cmd, instances: 1, deployments: [] });
+    expect((await readApp('twice'))!.version > failed.version).toBe(true);
+  });
+
+  it('lets Undo restore a group, and remove the app that it has added', async () => {
+    const toGroup = (...apps: object[]) => ({ id: '/mixed', apps });
+    await put('groups/mixed', toGroup({ id: 'web', ...checked }));
+    await expect.poll(() => isDeploying('mixed/web')).toBe(false);
+    const sick = { ...checked, cmd: sleeper.cmd };
+    await put('groups/mixed', toGroup({ id: 'new', ...sick }, { id: 'web', ...sick }));
+    const page = await visit('deployments');
+    await clickInDeployment(page, '/mixed/new, /mixed/web', 'Undo');
+    await confirm(page, 'Undo');
+    await expect.poll(() => readApp('mixed/web')).toMatchObject({ cmd: checked.cmd, deployments: [] });
+    expect(await readApp('mixed/new')).toBeUndefined();
+  });
+
+  it.each(['Undo', 'Stop'])('lets %s end a restart without wiping its tasks', async (button) => {
+    const name = `restarted-${button.toLowerCase()}`;
+    const gate = join(workspace.cwd, name);
+    await deploy(name, { ...checked, cmd: `test -e '${gate}' || touch up; exec sleep 1000` });
+    await writeFile(gate, '');
+    await fetch(`${marathon}/v2/apps/${name}/restart`, { method: 'POST' });
+    await expect.poll(async () => (await readApp(name))?.tasksRunning).toBe(2);
+    const page = await visit('deployments');
+    const changes: string[] = [];
+    page.on('request', (request) => request.method() === 'GET' || changes.push(`${request.method()} ${request.url()}`));
+    await clickInDeployment(page, `/${name}`, button);
+    if (button === 'Undo') await confirm(page, button);
+    await expect.poll(() => isDeploying(name)).toBe(false);
+    expect(changes).toEqual([expect.stringMatching(/^DELETE .*\/deployments\/[\w-]+\?force=true$/)]);
+  });
+
+  it('lets Roll back pass over a scaling, and keep its number of instances', async () => {
+    await deploy('scaled', checked);
+    for (const fields of [{ env: { WORD: 'wrong' } }, { instances: 2 }]) {
+      await put('apps/scaled', fields);
+      await expect.poll(() => isDeploying('scaled')).toBe(false);
+    }
+    const page = await visit('apps/scaled');
     await page.getByRole('button', { name: 'Roll back', exact: true, disabled: false }).click();
     await confirm(page, 'Roll back');
-    await expect.poll(async () => (await readApp('twice'))?.cmd).toBe(checked.cmd);
+    await expect.poll(async () => (await readApp('scaled'))?.env?.WORD).toBeUndefined();
+    expect((await readApp('scaled'))?.instances).toBe(2);
   });
 
   it('warns before Stop leaves instances behind that have no room', async () => {

@@ -6,7 +6,7 @@ import { openDestination } from '../deploying/destination.ts';
 
 /**
  * `rollback APP [--to VERSION|COMMIT]`: restores a version from Marathon's own history. The default is the last
- * earlier version that didn't fail, and that `stop` didn't make.
+ * other definition that didn't fail, with today's number of instances.
  */
 export async function run(context: Context<'rollback'>): Promise<number> {
   const id = normalizeId(context.arguments.app);

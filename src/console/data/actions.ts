@@ -1,32 +1,25 @@
 // What users can do to apps, pods and nodes. Each function resolves when the server has accepted the request.
 
 import type { ConsoleNode } from '#protocols/devcluster/console';
-import { purposeParameter } from '#protocols/marathon/activity';
 import { completePartialUpdate } from '#protocols/marathon/definition/partial-update';
 import { toAbsoluteId } from '#protocols/marathon/definition/path-id';
 import { problems } from '#protocols/marathon/definition/problem';
 import { buildAppPath } from '#protocols/marathon/id-routes';
 import type { PodJson } from '#protocols/marathon/pods';
 import type { AppInput } from '#protocols/marathon/types';
-import { listAffectedIds } from '#protocols/marathon/workload';
+import { declaresPersistentVolume, listAffectedIds } from '#protocols/marathon/workload';
 import { withDeadline } from '#support/async/deadline';
 import { toAppDefinition } from '../../features/definitions/responses.ts';
-import type { ComparableChange } from '../../features/rollout/change-outcome.ts';
+import { predictAction } from '../../features/planner/plan.ts';
+import { type ComparableChange, listExpectations } from '../../features/rollout/change-outcome.ts';
 import { isRestart } from '../../features/rollout/change-timing.ts';
 import { type Edit, planEdit } from '../../features/rollout/edit.ts';
 import { differencesOf } from '../../features/versions/differences.ts';
-import {
-  checkDelayReset,
-  checkDeploymentEnded,
-  checkNodeState,
-  checkTaskKilled,
-  prepareChangeCheck,
-  prepareUndoCheck,
-} from './arrival.ts';
-import { keepHealthyTasks } from './failed-upgrades.ts';
+import { checkDelayReset, checkNodeState, checkTaskKilled, prepareChangeCheck, readDefinitions } from './arrival.ts';
 import { readDeployments, readSomeApps, readVersion } from './marathon.ts';
+import { keepHealthyTasks, sendKeepingVolumes } from './prepare-change.ts';
 import { type ChangeCall, RequestError } from './requests.ts';
-import { submitOnce } from './submit-once.ts';
+import { preparationTimeoutMs, submitOnce } from './submit-once.ts';
 
 const appPath = (id: string) => `marathon${buildAppPath(id)}`;
 const podPath = (id: string) => `marathon/v2/pods${encodeURI(id)}`;
@@ -79,13 +72,38 @@ async function sendPastOwnLocks({ id, effect, path, ...call }: WorkloadChange, f
   }
   const isReplaced = effect.kind === 'putApp' || effect.kind === 'restartApp';
   await keepHealthyTasks(locks.flatMap(({ affectedApps }) => affectedApps).filter((each) => each !== id || isReplaced));
-  return submitOnce({
-    ...call,
-    body: effect.kind === 'patchApp' ? await preparePatch(id, effect.fields) : call.body,
-    path: `${path}${path.includes('?') ? '&' : '?'}force=${force || locks.length > 0}`,
-    prepareCheck: () => prepareChangeCheck(id, effect),
-    isRepeatHarmful: isRestart(effect),
-  });
+  const lockedIds = locks.flatMap(listAffectedIds);
+  // Without a reading, only a change that cancels a deployment is held back.
+  const { starts, upgrades } = await withDeadline(
+    predictInstances(id, effect),
+    performance.now() + preparationTimeoutMs,
+    () => new Error('no response'),
+  ).catch(() => ({ starts: locks.length > 0, upgrades: false }));
+  const residents = {
+    startingIds: [...lockedIds.filter((each) => each !== id), ...(starts ? [id] : [])],
+    upgradedIds: upgrades ? [id] : [],
+  };
+  return sendKeepingVolumes(residents, async () =>
+    submitOnce({
+      ...call,
+      body: effect.kind === 'patchApp' ? await preparePatch(id, effect.fields) : call.body,
+      path: `${path}${path.includes('?') ? '&' : '?'}force=${force || locks.length > 0}`,
+      prepareCheck: () => prepareChangeCheck([id], effect),
+      isRepeatHarmful: isRestart(effect),
+    }),
+  );
+}
+
+/** Tells whether a change may start instances with volumes, and whether a whole definition replaces those that run. */
+async function predictInstances(id: string, effect: ComparableChange): Promise<{ starts: boolean; upgrades: boolean }> {
+  const current = effect.kind.startsWith('remove') ? undefined : (await readDefinitions([id])).get(id);
+  if (!current || !declaresPersistentVolume(current)) return { starts: false, upgrades: false };
+  const [[, next] = []] = listExpectations(effect, new Map([[id, current]]));
+  const { kind, instances } = predictAction(current, next, effect.kind === 'restartApp');
+  return {
+    starts: kind !== 'keep' && instances.after > 0,
+    upgrades: kind === 'replace' && effect.kind !== 'restartApp',
+  };
 }
 
 /** Marathon ignores the lock, and cancels nothing, for a definition that it has already. */
@@ -171,7 +189,7 @@ export function createPod(text: string): Promise<unknown> {
 }
 
 function createWorkload(path: string, body: string, id: string, effect: ComparableChange): Promise<unknown> {
-  const prepareCheck = () => prepareChangeCheck(id, effect);
+  const prepareCheck = () => prepareChangeCheck([id], effect);
   return submitOnce({ name: `the creation of ${id}`, method: 'POST', path, body, prepareCheck });
 }
 
@@ -212,39 +230,6 @@ export function killTask(appId: string, taskId: string, force: boolean): Promise
     path: `${appPath(appId)}/tasks/${encodeURIComponent(taskId)}?scale=false&force=${force}`,
     prepareCheck: async () => () => checkTaskKilled(appId, taskId),
     isRepeatHarmful: true,
-  });
-}
-
-/** The deployment is read again, since a later one of the same apps must keep its tasks. */
-async function prepareCancellation(id: string, timeoutMs?: number): Promise<void> {
-  await keepHealthyTasks((await readDeployments()).find((each) => each.id === id)?.affectedApps ?? [], timeoutMs);
-}
-
-const stopWaitMs = 5000;
-
-/** Cancels a deployment without undoing what it has done. */
-export async function stopDeployment(id: string): Promise<unknown> {
-  // This is the way out of a deployment that hangs, so it goes on whatever becomes of the tasks.
-  await prepareCancellation(id, stopWaitMs).catch(() => {});
-  return submitOnce({
-    name: 'stopping the deployment',
-    method: 'DELETE',
-    path: `marathon/v2/deployments/${id}?force=true`,
-    prepareCheck: async () => () => checkDeploymentEnded(id),
-  });
-}
-
-/**
- * Reverts a deployment by starting another one.
- * @param affectedIds the deployment's apps and pods
- */
-export async function undoDeployment(id: string, affectedIds: readonly string[]): Promise<unknown> {
-  await prepareCancellation(id);
-  return submitOnce({
-    name: 'undoing the deployment',
-    method: 'DELETE',
-    path: `marathon/v2/deployments/${id}?${purposeParameter}=rollback`,
-    prepareCheck: () => prepareUndoCheck(id, affectedIds),
   });
 }
 

@@ -9,7 +9,7 @@ import type { Arrival, CheckArrival } from './submit-once.ts';
 
 const toArrival = (hasArrived: boolean): Arrival => (hasArrived ? 'arrived' : 'missing');
 
-async function readDefinitions(ids: readonly string[]): Promise<ChangeState['apps']> {
+export async function readDefinitions(ids: readonly string[]): Promise<ChangeState['apps']> {
   const apps = [...(await readSomeApps(ids)).values()].filter((app) => app !== undefined);
   const pods = apps.length < ids.length ? [...(await readPods()).values()].filter(({ id }) => ids.includes(id)) : [];
   return new Map([...apps, ...pods.map(({ spec }) => spec)].map((each) => [each.id, each]));
@@ -20,11 +20,11 @@ async function readChangeState(ids: readonly string[]): Promise<ChangeState> {
   return { apps: await readDefinitions(ids), deployments: await readDeployments() };
 }
 
-/** Prepares the check of the commands, for a change of one app or pod. */
-export async function prepareChangeCheck(id: string, change: ComparableChange): Promise<CheckArrival> {
-  const before = await readChangeState([id]);
+/** Prepares the check of the commands, for a change of these apps and pods. */
+export async function prepareChangeCheck(ids: readonly string[], change: ComparableChange): Promise<CheckArrival> {
+  const before = await readChangeState(ids);
   return async () => {
-    const { kind } = decideChangeOutcome(change, before, await readChangeState([id]));
+    const { kind } = decideChangeOutcome(change, before, await readChangeState(ids));
     return kind === 'running' || kind === 'finished' ? 'arrived' : kind;
   };
 }

@@ -29,7 +29,7 @@ export class UnknownOutcomeError extends RequestError {
 }
 
 /** If the earlier state takes longer to read, the change is sent without a check. */
-const preparationTimeoutMs = 15_000;
+export const preparationTimeoutMs = 15_000;
 
 /**
  * Sends a change. If the response is lost, it only sends the change again while the server's state doesn't show it.

@@ -13,17 +13,9 @@ import {
 import { inferTaskVersion } from '../model/task-versions.ts';
 import type { TaskRow } from '../model/tasks.ts';
 import { readActivityLog } from './activity-log.ts';
+import { buildVersionsPath, readVersions } from './marathon.ts';
 import { getJson, RequestError } from './requests.ts';
 import { apps, pods } from './store.ts';
-
-const versionsPath = (id: string, isPod: boolean) =>
-  isPod ? `/v2/pods${encodeURI(id)}::versions` : `${buildAppPath(id)}/versions`;
-
-/** The versions that Marathon has kept of an app or pod, newest first. */
-async function readVersions(id: string, isPod: boolean, signal?: AbortSignal): Promise<string[]> {
-  const response = await getJson<string[] | { versions: string[] }>(`marathon${versionsPath(id, isPod)}`, signal);
-  return [...('versions' in response ? response.versions : response)].sort().reverse();
-}
 
 export function readVersion(
   id: string,
@@ -31,7 +23,7 @@ export function readVersion(
   version: string,
   signal?: AbortSignal,
 ): Promise<AppJson | PodJson> {
-  return getJson(`marathon${versionsPath(id, isPod)}/${encodeURIComponent(version)}`, signal);
+  return getJson(`marathon${buildVersionsPath(id, isPod)}/${encodeURIComponent(version)}`, signal);
 }
 
 /** Reads the definition that a task was started with. It is undefined if Marathon no longer has that version. */
@@ -62,7 +54,7 @@ export async function findEarlierInstanceCount(id: string, isPod: boolean): Prom
 }
 
 /** Lets the page run the code of `history` and `rollback`. */
-function createVersionReader(signal?: AbortSignal): VersionReader {
+export function createVersionReader(signal?: AbortSignal): VersionReader {
   return {
     app: async (id) => (await getJson<{ app: AppInfo }>(`marathon${buildAppPath(id)}`, signal)).app,
     apps: async () => [...apps.peek().values()],
@@ -81,8 +73,12 @@ export function readHistory(id: string, limit: number, signal: AbortSignal): Pro
 }
 
 /** Finds the version that `rollback` would restore, or returns the reason why there is none. */
-export function findRollbackVersion(id: string, signal?: AbortSignal): Promise<FoundVersion | { problem: string }> {
-  return findPreviousVersion(createVersionReader(signal), id).catch((error: unknown) => {
+export async function findRollbackVersion(
+  id: string,
+  signal?: AbortSignal,
+): Promise<FoundVersion | { problem: string }> {
+  const reader = createVersionReader(signal);
+  return findPreviousVersion(reader, pods.peek().get(id) ?? (await reader.app(id))).catch((error: unknown) => {
     if (error instanceof DevclusterError) return { problem: error.message };
     throw error;
   });

@@ -1,6 +1,15 @@
 import type { ConsoleCluster } from '#protocols/devcluster/console';
-import { countDesiredInstances, isPodStatus, type Workload } from '#protocols/marathon/workload';
+import {
+  countDesiredInstances,
+  definitionOf,
+  isPodStatus,
+  listInstances,
+  type Workload,
+} from '#protocols/marathon/workload';
+import { isTerminal, type TaskState } from '#protocols/mesos/types';
 import { readInstanceCount } from '../../features/definitions/definition.ts';
+import { toAppDefinition } from '../../features/definitions/responses.ts';
+import { predictAction } from '../../features/planner/plan.ts';
 import {
   decideHealthyTaskRisk,
   decideScalingRisk,
@@ -26,22 +35,36 @@ export function toEffect(current: StoredVersion, next: StoredVersion): Effect {
 }
 
 /** Words the warning that a change may stop healthy tasks. The result is undefined if they are safe, or meant to stop. */
-export function describeTaskRisk(effect: Effect, workload: Workload, upgrade: Upgrade): string | undefined {
+export function describeTaskRisk(
+  effect: Effect,
+  workload: Workload,
+  upgrade: Upgrade,
+  marathonVersion: string,
+): string | undefined {
   const { kind, id } = effect;
   const before = countDesiredInstances(workload);
   const after = effect.instances ?? before;
   if (after === 0) return undefined;
   const isUpgrading = upgrade.oldVersions.length > 0;
-  // After a cancellation, Marathon scales the app down without regard to health. Only an app's known tasks are wiped before.
-  if (kind === 'cancel' && isUpgrading && (upgrade.hasUnknownInstances || isPodStatus(workload)))
+  // After a cancellation, Marathon scales the app down without regard to health. Only the known tasks of an app's upgrade
+  // are wiped before, and not those of a restart.
+  const hasCrashedRestart =
+    isRestarting(workload, upgrade) && listInstances(workload).some(({ state }) => isTerminal(state as TaskState));
+  if (kind === 'cancel' && isUpgrading && (upgrade.hasUnknownInstances || isPodStatus(workload) || hasCrashedRestart))
     return `${id}: healthy tasks may stop, as this leaves the upgrade’s extra instances behind. Marathon 1.11 then stops running tasks first, and keeps those that wait to start.`;
-  const risk = decideHealthyTaskRisk(upgrade);
-  if (risk) return describeHealthyTaskRisk([id], risk, 'change').join(' ');
+  const risk = decideHealthyTaskRisk(upgrade, marathonVersion);
+  if (risk) return describeHealthyTaskRisk([id], risk, 'change', marathonVersion).join(' ');
   const scalingRisk = decideScalingRisk({
     instances: { before, after, running: listRunningInstances(workload).length },
     isDuringUpgrade: kind === 'scale' && isUpgrading,
   });
-  return scalingRisk && describeHealthyTaskRisk([id], scalingRisk, 'scaling').join(' ');
+  return scalingRisk && describeHealthyTaskRisk([id], scalingRisk, 'scaling', marathonVersion).join(' ');
+}
+
+function isRestarting(workload: Workload, { oldVersions }: Upgrade): boolean {
+  return oldVersions.every(
+    (old) => old && predictAction(definitionOf(workload), toAppDefinition(old), false).kind !== 'replace',
+  );
 }
 
 /** Whether the console's Marathon chooses the tasks to stop as Marathon 1.11 does. A lenient embedded one doesn't. */

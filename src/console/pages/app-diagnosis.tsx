@@ -49,7 +49,7 @@ function Panel({ id, isEditing, rollback, diagnosis }: DiagnosisProps & { diagno
       {lines.length > 1 && <pre>{lines.join('\n')}</pre>}
       {app && diagnosis.kind === 'unplaced' && <DeclinedOffers app={app} />}
       <div class="line">
-        {rollback.undoesUpgrade && (
+        {rollback.isPossible && (
           <button type="button" class="button small" onClick={rollback.openDialog}>
             Roll back…
           </button>

@@ -59,7 +59,9 @@ export function VersionsTab({ id }: { id: string }) {
 /** Proposes the version that Roll back would restore. */
 async function loadHistory(id: string, signal: AbortSignal) {
   const [versions, found] = await Promise.all([readHistory(id, maxVersions, signal), findRollbackVersion(id, signal)]);
-  return 'problem' in found ? { versions, problem: `${found.problem}.` } : { versions, proposed: found.version };
+  return 'problem' in found
+    ? { versions, problem: `${found.problem}.` }
+    : { versions, proposed: found.restored.version };
 }
 
 /** What restoring a version will change: as a list, and in the context of both definitions. */

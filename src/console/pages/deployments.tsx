@@ -6,7 +6,7 @@ import { useResource } from '../parts/use-resource.ts';
 import './deployments.css';
 import type { DeploymentInfo, MarathonEvent } from '#protocols/marathon/types';
 import { listAffectedIds } from '#protocols/marathon/workload';
-import { stopDeployment } from '../data/actions.ts';
+import { stopDeployment } from '../data/deployment-actions.ts';
 import { events } from '../data/event-log.ts';
 import { apps, deployments, diagnoses, loaded, workloads } from '../data/store.ts';
 import {

@@ -6,7 +6,7 @@ import type { ComponentChildren } from 'preact';
 import type { GroupInfo } from '#protocols/marathon/types';
 import { listAffectedIds } from '#protocols/marathon/workload';
 import { readUpgrade } from '../../features/rollout/read-upgrade.ts';
-import { readPodVersion, readQueue, readSomeApps, readVersion } from '../data/marathon.ts';
+import { readInfo, readPodVersion, readQueue, readSomeApps, readVersion } from '../data/marathon.ts';
 import { getJson } from '../data/requests.ts';
 import { apps, cluster, deployments, pods, queue } from '../data/store.ts';
 import { describeDependents } from '../model/dependents.ts';
@@ -99,7 +99,8 @@ async function findWarning(effect: Effect): Promise<string | undefined> {
   const state = await readState(effect.id);
   if (!state.workload) return undefined;
   const reader = { version: readVersion, podVersion: readPodVersion, queue: async () => state.queue };
-  return describeTaskRisk(effect, state.workload, await readUpgrade(reader, state.workload));
+  const [upgrade, info] = await Promise.all([readUpgrade(reader, state.workload), readInfo().catch(() => undefined)]);
+  return info && describeTaskRisk(effect, state.workload, upgrade, info.version);
 }
 
 /** During a deployment, tasks change faster than the page's copy, and have to match the launch queue. */

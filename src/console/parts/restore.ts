@@ -1,4 +1,5 @@
-import { definitionRollbackParameter } from '#protocols/marathon/activity';
+import { definitionRollbackParameter, purposeParameter } from '#protocols/marathon/activity';
+import { toAppDefinition } from '../../features/definitions/responses.ts';
 import { labelledFolder, planRestore, type StoredVersion } from '../../features/versions/restore-plan.ts';
 import { replaceApp, replacePod, restoreVersion } from '../data/actions.ts';
 import { readPods, readSomeApps } from '../data/marathon.ts';
@@ -13,8 +14,9 @@ const definitionRollbackQuery = `&${definitionRollbackParameter}=true`;
 /**
  * Restores a version of an app or pod. If it runs from a folder, the user is told that the console can't restore its
  * files.
+ * @param isScaled whether the target has another number of instances than Marathon has stored with it
  */
-export async function restore(current: StoredVersion, target: StoredVersion): Promise<void> {
+export async function restore(current: StoredVersion, target: StoredVersion, isScaled = false): Promise<void> {
   const { id } = current;
   const { version } = target;
   const isPod = 'containers' in current;
@@ -22,14 +24,10 @@ export async function restore(current: StoredVersion, target: StoredVersion): Pr
   const plan = planRestore(current, target, path === undefined ? undefined : { path }, new Date());
   const send = async (force: boolean) => {
     await assertStillCurrent(current);
-    if (plan.kind === 'stored' && !isPod) return restoreVersion(id, version, force);
-    const text = JSON.stringify(plan.kind === 'stored' ? target : plan.definition);
-    return (isPod ? replacePod : replaceApp)(
-      id,
-      text,
-      force,
-      plan.kind === 'relabelled' ? definitionRollbackQuery : '',
-    );
+    const replace = isPod ? replacePod : replaceApp;
+    if (plan.kind === 'relabelled') return replace(id, JSON.stringify(plan.definition), force, definitionRollbackQuery);
+    if (!isPod && !isScaled) return restoreVersion(id, version, force);
+    return replace(id, JSON.stringify(toAppDefinition(target)), force, `&${purposeParameter}=rollback`);
   };
   const isDone = await performChange(`Rolled back ${id} to the version of ${formatDate(version)}`, {
     question: `Roll ${id} back?`,

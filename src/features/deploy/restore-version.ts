@@ -7,16 +7,17 @@ import { readLiveVersion } from '../definitions/live-fields.ts';
 import { toAppDefinition } from '../definitions/responses.ts';
 import type { WorkloadDefinition } from '../definitions/shape.ts';
 import type { Deployment } from '../rollout/run-deployment.ts';
+import { readApp } from '../tasks/find-workload.ts';
 import type { CommitAlias } from '../versions/commit-aliases.ts';
 import { findSourceFolder } from '../versions/folder.ts';
-import { findVersion, type VersionReader } from '../versions/history.ts';
+import { findNamedVersion, findPreviousVersion, type VersionReader } from '../versions/history.ts';
 import { replaceOutdatedRole } from '../versions/outdated-role.ts';
-import { planRestore, restoresNothing } from '../versions/restore-plan.ts';
+import { planRestore, restoresNothing, scaleTo } from '../versions/restore-plan.ts';
 
 /**
  * The deployment that restores an earlier version of an app. Warns if a commit is ambiguous, if nothing will be undone,
  * or if the app will run other files than that version's.
- * @param to a version or a commit; default: the last version that didn't fail
+ * @param to a version or a commit; by default, `chooseVersion` decides
  * @param stopVersions the versions that `stop` has made, which are only restored if `to` is one of them
  * @throws DevclusterError notFound; deployment / SOURCE_DIFFERS if only the files differ, which Marathon can't restore
  */
@@ -28,14 +29,23 @@ export async function planRollback(
   aliases: readonly CommitAlias[] = [],
   stopVersions: readonly string[] = [],
 ): Promise<Deployment & { current: AppJson; restored: AppJson }> {
-  const { version, skipped, alias, ambiguity } = await findVersion(marathon, id, to, aliases, stopVersions);
+  const current = await readApp(marathon, id);
+  const { restored, skipped, alias, ambiguity } = await (to === undefined
+    ? findPreviousVersion(marathon, current)
+    : findNamedVersion(marathon, id, to, aliases, stopVersions));
+  const { version } = restored;
   for (const each of skipped) progress.note(`skipping ${each.version}, which failed: ${each.failure}`);
   if (ambiguity)
     progress.warn(
       `${to} matches several versions. ${id} gets ${ambiguity.selected}. For ${ambiguity.other}, pass --to ${ambiguity.otherVersion}`,
     );
-  const [current, stored] = await Promise.all([marathon.app(id), marathon.version(id, version)]);
-  const desired = await replaceOutdatedRole(marathon, stored, current);
+  if (to === undefined && current.instances === 0)
+    progress.warn(
+      adaptCommands`${id} has 0 instances, which a rollback keeps. \`devcluster scale ${id} 1\` starts it.`,
+    );
+  const stored = await marathon.version(id, version);
+  const scaled = to === undefined ? scaleTo(stored, current.instances) : stored;
+  const desired = await replaceOutdatedRole(marathon, scaled, current);
   const live = readLiveVersion(desired);
   if (live)
     progress.warn(
@@ -43,7 +53,7 @@ export async function planRollback(
     );
   const folder = await findSourceFolder(desired, current);
   const plan = planRestore(current, desired, folder, new Date(), alias);
-  const deployment = { title: `roll ${id} back to ${version}`, apps: [id], current, restored: stored };
+  const deployment = { title: `roll ${id} back to ${version}`, apps: [id], current, restored: scaled };
   const put = (definition: WorkloadDefinition): Deployment & typeof deployment => ({
     ...deployment,
     change: { kind: 'putApp', app: definition, options: { isDefinitionRollback: true } },
@@ -64,7 +74,12 @@ export async function planRollback(
       adaptCommands`nothing is rolled back: ${id} already has the definition and code of ${version}. \`devcluster history ${id}\` lists other versions for --to.`,
     );
   if (plan.kind === 'relabelled') return put(plan.definition);
-  // Marathon restores a version itself, unless its role or its source labels have to be rewritten.
-  if (desired !== stored) return put(toAppDefinition(desired));
+  // Marathon restores a version itself, unless its role, its source labels or its instances have to be rewritten.
+  if (desired !== scaled) return put(toAppDefinition(desired));
+  if (scaled.instances !== stored.instances)
+    return {
+      ...deployment,
+      change: { kind: 'putApp', app: toAppDefinition(scaled), options: { purpose: 'rollback' } },
+    };
   return { ...deployment, change: { kind: 'restoreVersion', id, version } };
 }

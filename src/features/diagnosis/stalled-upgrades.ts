@@ -2,6 +2,7 @@
 import type { MarathonReader } from '#protocols/marathon/reader';
 import type { AppInfo, MarathonInfo } from '#protocols/marathon/types';
 import { canStallUpgrades, forbidsExtraTask, hasUncountedTasks } from '#protocols/marathon/upgrade-stall';
+import { countDesiredInstances, type Workload } from '#protocols/marathon/workload';
 import { type Cause, type MarathonResponses, usualStartMs } from './cause.ts';
 import { describeMesosCheck, formatScaleCommand } from './upgrade-advice.ts';
 
@@ -48,13 +49,22 @@ export function addStalledUpgrade(
   };
 }
 
+export function describeUnhealthyStall(workload: Workload): string {
+  return `${workload.id}: this will stall, since Marathon replaces no unhealthy instance that has a volume. ${suggestStopAndStart(workload)}.`;
+}
+
+function suggestStopAndStart(workload: Workload): string {
+  const stop = formatScaleCommand(workload.id, 0, { force: true });
+  const start = formatScaleCommand(workload.id, countDesiredInstances(workload));
+  return `Run ${stop} and, once it has stopped, ${start}, which keeps its data`;
+}
+
 /** The last sentence has no full stop, like that of a diagnosis. */
 export function describeStallRemedy(app: AppInfo): string {
-  const [stop, start] = [formatScaleCommand(app.id, 0, { force: true }), formatScaleCommand(app.id, app.instances)];
   const prevention = hasUncountedTasks(app)
     ? `. To prevent this, ${describeMesosCheck(app)}, and deploy that while it is stopped`
     : '';
-  return `Run ${stop} and, once it has stopped, ${start}, which keeps its data${prevention}`;
+  return suggestStopAndStart(app) + prevention;
 }
 
 export const isStalledUpgrade = (cause: Cause): boolean =>

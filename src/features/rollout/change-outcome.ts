@@ -76,10 +76,7 @@ export function listExpectations(change: ComparableChange, before: DeployedDefin
     case 'restartApp':
       return [...before].map(([id, app]) => [id, toAppDefinition(app)]);
     case 'cancelDeployment':
-      return change.apps.map((id) => {
-        const restored = change.restores.get(id);
-        return [id, restored && toAppDefinition(restored)];
-      });
+      return change.apps.map((id) => [id, undefined]);
     default:
       return [...before.keys()].map((id) => [id, undefined]);
   }

@@ -3,7 +3,6 @@
 import type { DeploymentInfo, GroupInput } from '#protocols/marathon/types';
 import type { DeployedDefinitions } from '../../clients/workloads.ts';
 import type { WorkloadDefinition } from '../definitions/shape.ts';
-import type { StoredVersion } from '../versions/restore-plan.ts';
 
 /** A change that starts one deployment. `kind` is the client's method. */
 export type ChangeContent =
@@ -15,7 +14,8 @@ export type ChangeContent =
   | { kind: 'patchApp'; id: string; fields: Record<string, unknown>; isRaw?: boolean }
   | { kind: 'restoreVersion'; id: string; version: string }
   | { kind: 'restartApp'; id: string }
-  | { kind: 'cancelDeployment'; id: string; apps: readonly string[]; restores: ReadonlyMap<string, StoredVersion> }
+  // The deployment has only added these apps and pods, which its cancellation removes.
+  | { kind: 'cancelDeployment'; id: string; apps: readonly string[] }
   | { kind: 'removeApp' | 'removePod' | 'removeGroup'; id: string; mayBeGone?: boolean };
 
 export interface ChangeState {

@@ -1,9 +1,11 @@
-// Decides whether Marathon 1.11 may stop healthy tasks although the failed ones are wiped first; see `wipeFailedUpgrades`.
+// Decides whether Marathon may stop healthy tasks although the failed ones are wiped first; see `wipeFailedUpgrades`.
 // Everything in this file is pure, and the console's page uses it too.
 //
 // Marathon stops a surplus of instances at once. It begins with those that it doesn't count as healthy, and otherwise
 // follows no order. An instance counts as healthy if Mesos says so, or if its version has no check of any kind.
+// Marathon 1.9 follows no order at all.
 
+import { findKillOrder } from '#protocols/marathon/known-version';
 import type { AppDefinition } from '#protocols/marathon/types';
 import { isRunByMesos } from '#protocols/marathon/upgrade-stall';
 
@@ -25,15 +27,24 @@ export interface Upgrade {
 
 /** The reason why Marathon may keep a task of the new version, and stop a healthy old one. */
 export type HealthyTaskRisk =
-  'newVersionUnchecked' | 'newPodsCounted' | 'waitingInstancesCounted' | 'waitingInstancesKept';
+  | 'newVersionUnchecked'
+  | 'newPodsCounted'
+  | 'waitingInstancesCounted'
+  | 'waitingInstancesKept'
+  | 'healthIgnored'
+  | 'unknownMarathon';
 
 /** The event that may stop the tasks: this change, or the rollback that may follow it. */
 export type RiskOccasion = 'change' | 'rollback' | 'scaling';
 
 /** Returns undefined if the old tasks are safe. */
-export function decideHealthyTaskRisk(upgrade: Upgrade): HealthyTaskRisk | undefined {
+export function decideHealthyTaskRisk(upgrade: Upgrade, marathonVersion: string): HealthyTaskRisk | undefined {
   const { oldVersions, newVersion, hasPassingNewPod, hasUnknownInstances } = upgrade;
   if (oldVersions.length === 0) return undefined;
+  const killOrder = findKillOrder(marathonVersion);
+  if (!killOrder) return 'unknownMarathon';
+  // A pod's instances aren't wiped.
+  if (killOrder === 'arbitrary') return hasUnknownInstances || newVersion.containers ? 'healthIgnored' : undefined;
   if (!hasAnyCheck(newVersion)) return 'newVersionUnchecked';
   if (hasPassingNewPod) return 'newPodsCounted';
   const countsAsHealthy = (version?: CheckFields) =>
@@ -67,30 +78,40 @@ const occasionTexts: Record<RiskOccasion, string> = {
   scaling: ', as this scales the app while instances wait',
 };
 
-const riskTexts: Record<HealthyTaskRisk, readonly string[]> = {
+const listRiskTexts = (marathon: string): Record<HealthyTaskRisk, readonly string[]> => ({
+  unknownMarathon: [
+    `devcluster doesn't know which tasks ${marathon} stops first.`,
+    'It only protects them on Marathon 1.9 to 1.11.',
+  ],
+  healthIgnored: [
+    `${marathon} stops the extra instances without regard to their health.`,
+    'No health check prevents that, not even MESOS_HTTP.',
+  ],
   waitingInstancesCounted: [
-    'New instances wait for room, so Marathon 1.11 stops as many running tasks.',
+    `New instances wait for room, so ${marathon} stops as many running tasks.`,
     'A health check that Mesos runs, such as MESOS_HTTP, protects later upgrades.',
   ],
   newVersionUnchecked: [
-    'The new version has no check, so Marathon 1.11 counts its crashing tasks too.',
+    `The new version has no check, so ${marathon} counts its crashing tasks too.`,
     'Give every version a health check that Mesos runs, such as MESOS_HTTP.',
   ],
   waitingInstancesKept: [
-    'Marathon 1.11 stops running tasks first, and keeps those that wait to start.',
+    `${marathon} stops running tasks first, and keeps those that wait to start.`,
     'No health check prevents that, not even MESOS_HTTP.',
   ],
   newPodsCounted: [
-    'New instances pass their checks, so Marathon 1.11 may keep them and stop old ones.',
+    `New instances pass their checks, so ${marathon} may keep them and stop old ones.`,
     "A pod's checks only protect old instances while the new ones fail them.",
   ],
-};
+});
 
 /** Returns the sentences of the warning: the risk, its reason and the remedy. */
 export function describeHealthyTaskRisk(
   ids: readonly string[],
   risk: HealthyTaskRisk,
   occasion: RiskOccasion,
+  marathonVersion: string,
 ): string[] {
-  return [`${ids.join(', ')}: healthy tasks may stop${occasionTexts[occasion]}.`, ...riskTexts[risk]];
+  const marathon = `Marathon ${/\d+\.\d+/.exec(marathonVersion) ?? marathonVersion}`;
+  return [`${ids.join(', ')}: healthy tasks may stop${occasionTexts[occasion]}.`, ...listRiskTexts(marathon)[risk]];
 }

@@ -7,7 +7,6 @@ import { fallBackTo, publishIgnoredError } from '#support/ignored-errors';
 import type { Progress } from '#support/logging/progress';
 import { type DeployedDefinitions, fetchWorkloads } from '../../clients/workloads.ts';
 import { runsUpstream } from '../../topology/services.ts';
-import { readInstanceCount } from '../definitions/definition.ts';
 import type { Action } from '../planner/types.ts';
 import type { Destination } from '../targets/destination.ts';
 import type { ChangeRequest, MarathonChange } from './change.ts';
@@ -20,11 +19,12 @@ import {
 } from './healthy-task-risk.ts';
 import { readAffectedApps } from './internal/change-state.ts';
 import { listRunningInstances, predictUpgrade, readUpgrade } from './read-upgrade.ts';
+import { recallScheduledIds } from './scheduled-instances.ts';
 
 /** What the warning needs to know about a command or a call of the library. */
 export interface RiskCheck {
   progress: Pick<Progress, 'warn'>;
-  destination: Pick<Destination, 'marathon' | 'cluster' | 'appsAtRisk' | 'scheduledIds'>;
+  destination: Pick<Destination, 'marathon' | 'cluster' | 'appsAtRisk' | 'scheduledIds' | 'ownDeployments'>;
   /** Whether a failure of the change will be rolled back. */
   rollsBack?: boolean | undefined;
   signal?: AbortSignal;
@@ -47,6 +47,7 @@ interface AppAtRisk {
   id: string;
   risk: HealthyTaskRisk;
   occasion: RiskOccasion;
+  marathonVersion: string;
 }
 
 /** A lenient embedded Marathon knows which tasks work, and keeps those. */
@@ -92,13 +93,7 @@ async function findReplacements(
   request: ChangeRequest,
   before: DeployedDefinitions | undefined,
 ): Promise<Replacement[]> {
-  if (request.kind.startsWith('remove')) return [];
-  // A cancellation also replaces the tasks after a restart, which has changed no field.
-  if (request.kind === 'cancelDeployment')
-    return request.apps.flatMap((id) => {
-      const restored = request.restores.get(id);
-      return restored ? { id, instances: readInstanceCount(restored) } : [];
-    });
+  if (request.kind.startsWith('remove') || request.kind === 'cancelDeployment') return [];
   const { planRequest } = await import('./internal/request-actions.ts');
   const actions = await planRequest(marathon, request, before ?? (await readAffectedApps(marathon, request)));
   return selectReplacements(actions.map(({ id, definition, ...action }) => ({ id, definition, action })));
@@ -116,19 +111,26 @@ async function warnOfReplacements(check: RiskCheck, find: () => Promise<Replacem
   // Another deployment of the same command may have warned meanwhile.
   for (const apps of Map.groupBy(found.filter(isNew), ({ risk, occasion }) => `${risk} ${occasion}`).values()) {
     const ids = apps.map(({ id }) => id);
-    const { risk, occasion } = apps[0]!;
+    const { risk, occasion, marathonVersion } = apps[0]!;
     for (const id of ids) appsAtRisk.add(id);
-    progress.warn(describeHealthyTaskRisk(ids, risk, occasion).join('\n  '));
+    progress.warn(describeHealthyTaskRisk(ids, risk, occasion, marathonVersion).join('\n  '));
   }
 }
 
 async function findAppsAtRisk(check: RiskCheck, replacements: readonly Replacement[]): Promise<AppAtRisk[]> {
   if (replacements.length === 0) return [];
-  const workloads = new Map((await fetchWorkloads(check.destination.marathon)).map((each) => [each.id, each]));
+  const { marathon } = check.destination;
+  const [all, deployments, { version }] = await Promise.all([
+    fetchWorkloads(marathon),
+    marathon.deployments(),
+    marathon.info(),
+  ]);
+  recallScheduledIds(check.destination, deployments);
+  const workloads = new Map(all.map((each) => [each.id, each]));
   const results = await Promise.all(
     replacements.map((replacement) => {
       const workload = workloads.get(replacement.id);
-      return workload && assessReplacement(check, workload, replacement).catch(publishIgnoredError);
+      return workload && assessReplacement(check, workload, replacement, version).catch(publishIgnoredError);
     }),
   );
   return results.flatMap((each) => each ?? []);
@@ -138,18 +140,20 @@ async function assessReplacement(
   { destination, rollsBack }: RiskCheck,
   workload: Workload,
   { definition, instances, isScaling = false }: Replacement,
+  marathonVersion: string,
 ): Promise<AppAtRisk | undefined> {
   const { id } = workload;
   const upgrade = await readUpgrade(destination.marathon, workload, destination.scheduledIds?.get(id));
-  const risk = decideHealthyTaskRisk(upgrade);
-  if (risk) return { id, risk, occasion: 'change' };
+  const risk = decideHealthyTaskRisk(upgrade, marathonVersion);
+  if (risk) return { id, risk, occasion: 'change', marathonVersion };
   const before = countDesiredInstances(workload);
   const scalingRisk = decideScalingRisk({
     instances: { before, after: instances ?? before, running: listRunningInstances(workload).length },
     isDuringUpgrade: isScaling && upgrade.oldVersions.length > 0,
   });
-  if (scalingRisk) return { id, risk: scalingRisk, occasion: 'scaling' };
+  if (scalingRisk) return { id, risk: scalingRisk, occasion: 'scaling', marathonVersion };
   // Nobody can intervene between a failure and its rollback, so that risk is named before the upgrade begins.
-  const laterRisk = rollsBack && definition && decideHealthyTaskRisk(predictUpgrade(workload, upgrade, definition));
-  return laterRisk ? { id, risk: laterRisk, occasion: 'rollback' } : undefined;
+  const laterRisk =
+    rollsBack && definition && decideHealthyTaskRisk(predictUpgrade(workload, upgrade, definition), marathonVersion);
+  return laterRisk ? { id, risk: laterRisk, occasion: 'rollback', marathonVersion } : undefined;
 }

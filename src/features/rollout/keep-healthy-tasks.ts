@@ -1,15 +1,15 @@
-// The steps before each request that keep Marathon 1.11 from stopping healthy tasks, or that warn where nothing can.
+// The steps before each request that keep Marathon from stopping healthy tasks, or that warn where nothing can.
 
-import type { MarathonEvent } from '#protocols/marathon/types';
 import { listAffectedIds } from '#protocols/marathon/workload';
-import { type UpgradeEffects, wipeFailedUpgrades } from '#protocols/operations/failed-upgrades';
-import { ifFound } from '#support/errors';
+import { type UpgradeEffects, type WipeOptions, wipeFailedUpgrades } from '#protocols/operations/failed-upgrades';
+import { DevclusterError, ifFound } from '#support/errors';
 import type { Progress } from '#support/logging/progress';
+import { chooseWording } from '#support/wording';
 import { isUnreachable } from '../../clients/http.ts';
-import type { MarathonClient } from '../../clients/marathon.ts';
-import type { Destination } from '../targets/destination.ts';
+import { runsUpstream } from '../../topology/services.ts';
 import type { ChangeRequest } from './change.ts';
 import type { ChangeState } from './change-types.ts';
+import { decideHealthyTaskRisk } from './healthy-task-risk.ts';
 import {
   mayStopHealthyTasks,
   type RiskCheck,
@@ -17,12 +17,17 @@ import {
   warnOfRiskyChange,
 } from './healthy-task-warning.ts';
 import { findLocks } from './internal/locks.ts';
+import { protectVolumesOf } from './internal/protect-volumes.ts';
+import { readUpgrade } from './read-upgrade.ts';
+import { recallScheduledIds } from './scheduled-instances.ts';
 import type { BeforeSend } from './submit-once.ts';
 
 export interface TaskGuard extends RiskCheck {
   progress: Pick<Progress, 'warn'> & Partial<Pick<Progress, 'note'>>;
   /** On the clock of `performance.now()`. */
   deadline?: number;
+  /** Whether a change is refused if instances that wait for room would cost healthy tasks. */
+  refusesRisk?: boolean;
 }
 
 /** This limits the wait for stopping tasks if the caller has no timeout. */
@@ -32,18 +37,26 @@ const defaultTimeoutMs = 300_000;
 export function withHealthyTasksKept(guard: TaskGuard, beforeSend?: BeforeSend): BeforeSend {
   return async (change, before) => {
     await warnOfRiskyChange(guard, change, before.apps);
-    await wipeUpgradesOf(guard, await listReplacedUpgrades(guard, change, before));
+    recallScheduledIds(guard.destination, before.deployments);
+    const queuedIds = await wipeUpgradesOf(guard, await listReplacedUpgrades(guard, change, before));
+    if (guard.refusesRisk) await assertQueueIsHarmless(guard, queuedIds);
     return beforeSend?.(change, before);
   };
 }
 
-/** Protects the healthy tasks from the reversal of a deployment of which only the id is known. */
-export async function prepareCancellation(guard: TaskGuard, deploymentId: string): Promise<void> {
-  if (!mayStopHealthyTasks(guard.destination)) return;
-  const deployment = (await guard.destination.marathon.deployments()).find(({ id }) => id === deploymentId);
+/**
+ * Protects the volumes and the healthy tasks from the cancellation of a deployment of which only the id is known.
+ * @param isForced a forced cancellation is the way out of a deployment that hangs, so it waits for no other task
+ */
+export async function prepareCancellation(guard: TaskGuard, deploymentId: string, isForced: boolean): Promise<void> {
+  const { marathon } = guard.destination;
+  const deployment = (await marathon.deployments()).find(({ id }) => id === deploymentId);
   if (!deployment) return;
-  await warnOfRiskyCancellation(guard, listAffectedIds(deployment));
-  await wipeUpgradesOf(guard, deployment.affectedApps);
+  if (!isForced && mayStopHealthyTasks(guard.destination)) {
+    await warnOfRiskyCancellation(guard, listAffectedIds(deployment));
+    await wipeUpgradesOf(guard, deployment.affectedApps, { isCancellation: true });
+  }
+  await protectVolumesOf(marathon, listAffectedIds(deployment), { signal: guard.signal });
 }
 
 /** Lists the apps of the deployments that the request cancels. Those that it leaves as they are lose their lock too. */
@@ -53,14 +66,17 @@ async function listReplacedUpgrades(
   state: ChangeState,
 ): Promise<readonly string[]> {
   if (state.deployments.length === 0 || !mayStopHealthyTasks(destination)) return [];
-  if (request.kind === 'cancelDeployment')
-    return state.deployments.find(({ id }) => id === request.id)?.affectedApps ?? [];
   const { locks, changes } = await findLocks(destination.marathon, request, state);
   const scaledOrRemoved = changes.filter(({ kind }) => kind !== 'replace').map(({ id }) => id);
   return locks.flatMap(({ affectedApps }) => affectedApps).filter((id) => !scaledOrRemoved.includes(id));
 }
 
-async function wipeUpgradesOf(guard: TaskGuard, ids: readonly string[]): Promise<void> {
+/** @returns the apps whose instances in the launch queue couldn't be wiped */
+async function wipeUpgradesOf(
+  guard: TaskGuard,
+  ids: readonly string[],
+  options: Pick<WipeOptions, 'isCancellation'> = {},
+): Promise<string[]> {
   const { destination, progress, signal, deadline = performance.now() + defaultTimeoutMs } = guard;
   const { marathon, scheduledIds } = destination;
   const effects: UpgradeEffects = {
@@ -68,30 +84,26 @@ async function wipeUpgradesOf(guard: TaskGuard, ids: readonly string[]): Promise
     findApp: (id) => ifFound(marathon.app(id)),
     findVersion: (id, version) => ifFound(marathon.version(id, version)),
   };
-  for (const id of await wipeFailedUpgrades(effects, ids, {
-    deadline,
-    signal,
-    scheduledIds,
-    isUnanswered: isUnreachable,
-  }))
+  const limits = { ...options, deadline, signal, scheduledIds, isUnanswered: isUnreachable };
+  const { wipedIds, queuedIds } = await wipeFailedUpgrades(effects, ids, limits);
+  for (const id of wipedIds)
     progress.note?.(`  ${id}: removed the unfinished upgrade's tasks first, to keep the healthy ones`);
+  return queuedIds;
 }
 
-/** Returns a client whose event streams tell the destination which instances wait for their launch. */
-export function withScheduledIdsRecorded({ marathon, scheduledIds }: Destination): MarathonClient {
-  const record = (event: MarathonEvent) => {
-    if (event.eventType !== 'instance_changed_event') return;
-    const ids = scheduledIds?.get(event.runSpecId) ?? new Set();
-    if (event.condition === 'Scheduled') scheduledIds?.set(event.runSpecId, ids.add(event.instanceId));
-    else ids.delete(event.instanceId);
-  };
-  return {
-    ...marathon,
-    async *events(signal, types) {
-      for await (const event of marathon.events(signal, types)) {
-        record(event);
-        yield event;
-      }
-    },
-  };
+/** A strict cluster only imitates the loss, which costs nobody else anything, so it keeps to the warning. */
+async function assertQueueIsHarmless({ destination }: TaskGuard, queuedIds: readonly string[]): Promise<void> {
+  const { marathon, cluster } = destination;
+  if (cluster && !runsUpstream(cluster.plan, 'marathon')) return;
+  for (const id of queuedIds) {
+    const [app, { version }] = await Promise.all([marathon.app(id), marathon.info()]);
+    if (!decideHealthyTaskRisk(await readUpgrade(marathon, app), version)) continue;
+    const message = `The change wasn't sent, since it would stop healthy tasks of ${id}: instances of its unfinished upgrade wait for room, and only the command that began it could remove them`;
+    throw new DevclusterError('deployment', 'UPGRADE_NOT_REPLACED', message, {
+      hint: chooseWording({
+        cli: 'Make room for them, or accept the outage with --force.',
+        library: 'Make room for them, or accept the outage with { force: true }.',
+      }),
+    });
+  }
 }

@@ -13,7 +13,7 @@ import { fallBackTo } from '#support/ignored-errors';
 import { runStep, type StepHandle } from '#support/steps/run-steps';
 import { isUnreachable } from '../../clients/http.ts';
 import { createNoResponseError, createUnconfirmedChangeError } from '../../clients/timeout.ts';
-import { fetchDeployedDefinitions, toIdFilter } from '../../clients/workloads.ts';
+import { toIdFilter } from '../../clients/workloads.ts';
 import { defaultStayUpMs } from '../app-state/stay-up.ts';
 import type { OperationContext } from '../context.ts';
 import { createDestinationEvidence } from '../diagnosis/create-evidence.ts';
@@ -29,10 +29,11 @@ import type { DeploymentEnd } from './internal/events.ts';
 import { findInterruptedUpgrades } from './internal/interrupted-upgrades.ts';
 import { createReasonLines, type ReasonLines } from './internal/reason-lines.ts';
 import { type RollbackPreparation, rollBack } from './internal/rollback.ts';
-import type { DefinitionSnapshot } from './internal/rollback-plan.ts';
+import { readStateBefore, type StateBefore } from './internal/rollback-plan.ts';
 import { createTimeToStop, type TimeToStop } from './internal/time-to-stop.ts';
 import { formatKillNotice, formatTimeLeft } from './internal/wait-notice.ts';
-import { withHealthyTasksKept, withScheduledIdsRecorded } from './keep-healthy-tasks.ts';
+import { withHealthyTasksKept } from './keep-healthy-tasks.ts';
+import { withScheduledIdsRecorded } from './scheduled-instances.ts';
 import { withStartAdvice } from './start-advice.ts';
 import { submitWhenUnlocked, withNoteIfUnreachable } from './submit-when-unlocked.ts';
 import {
@@ -118,7 +119,7 @@ interface DeploymentRun {
   options: RunOptions;
   step: StepHandle;
   /** What ran before, if a failed deployment is to be rolled back. */
-  snapshot: DefinitionSnapshot | undefined;
+  snapshot: StateBefore | undefined;
   /** On the clock of `performance.now()`. */
   deadline: number;
   /** Tells a user who presses Ctrl-C what becomes of the deployment. */
@@ -183,7 +184,7 @@ async function prepareRun(
   request: Pick<DeploymentRun, 'context' | 'destination' | 'deployment' | 'options' | 'step'>,
 ): Promise<DeploymentRun> {
   const { context, destination, deployment, options } = request;
-  const snapshot = options.rollback ? await fetchDeployedDefinitions(destination.marathon) : undefined;
+  const snapshot = options.rollback ? await readStateBefore(destination.marathon) : undefined;
   // With --timeout, the requests that prepared this deployment count too. `restart` returns the time that they took.
   const preparationMs = destination.timeout?.restart() ?? 0;
   const deadline = performance.now() + Math.max(0, options.timeoutSeconds * 1000 - preparationMs);
@@ -219,7 +220,13 @@ async function submitAndRecord(run: DeploymentRun, change: MarathonChange): Prom
   const { progress, signal } = context;
   const deadline = deadlineOf(run);
   const guard = { progress, signal, deadline, destination: run.destination, rollsBack: options.rollback };
-  const limits = { signal, deadline, beforeSend: withHealthyTasksKept(guard, run.timeToStop.beforeSend) };
+  const { beforeSend, waitForVolumes } = run.timeToStop;
+  const limits = {
+    signal,
+    deadline,
+    waitForVolumes,
+    beforeSend: withHealthyTasksKept({ ...guard, refusesRisk: !options.force }, beforeSend),
+  };
   const submission = submitWhenUnlocked(run.destination, change, options.force, limits);
   options.watch?.onSubmit(submission);
   run.deployment.onSubmit?.(submission);
@@ -236,7 +243,11 @@ async function submitAndRecord(run: DeploymentRun, change: MarathonChange): Prom
 
 async function submitWithoutWaiting(run: DeploymentRun): Promise<DeploymentResult> {
   const timeoutError = () => createUnconfirmedChangeError(run.options.timeoutSeconds * 1000);
-  const result = await withDeadline(submitAndRecord(run, run.deployment.change), run.deadline + graceMs, timeoutError);
+  const result = await withDeadline(
+    submitAndRecord(run, run.deployment.change),
+    () => deadlineOf(run) + graceMs,
+    timeoutError,
+  );
   run.step.setResult('submitted');
   return toDeploymentResult(result);
 }
@@ -343,7 +354,7 @@ function createWaitOptions(run: DeploymentRun, verifiedApps: readonly string[]):
 async function handleFailure(run: DeploymentRun, error: unknown): Promise<unknown> {
   const { context, destination, options, deploymentId, snapshot } = run;
   run.hasEnded = true;
-  if (deploymentId) destination.ownDeployments.leave(deploymentId);
+  if (deploymentId) destination.ownDeployments.leave(deploymentId, destination.scheduledIds);
   if (!isFailedDeployment(error))
     return deploymentId ? withNoteIfUnreachable(error, acceptedNote, { deployment: deploymentId }) : error;
   recordFailedVersion(destination, error.details);
@@ -357,7 +368,7 @@ async function handleFailure(run: DeploymentRun, error: unknown): Promise<unknow
       stayUpMs: defaultStayUpMs,
     };
     const { stoppedApps, beforeRollback } = run.deployment;
-    const before = new Map([...snapshot, ...(stoppedApps ?? [])]);
+    const before = { ...snapshot, definitions: new Map([...snapshot.definitions, ...(stoppedApps ?? [])]) };
     const rollback = { before, stoppedApps, removedEarlier: run.removedEarlier, beforeRollback, ...limits };
     return rollBack(context, destination, error, rollback).finally(run.timeToStop.finish);
   }

@@ -7,6 +7,7 @@
 // Two limits remain. An identical change that another client makes at the same moment counts as this one. A restart
 // happens twice if a proxy reports a failure, but still delivers the request after `restartSettleMs`.
 
+import type { ResidentOptions } from '#protocols/operations/resident-changes';
 import { graceMs } from '#support/async/deadline';
 import { sleep } from '#support/async/retry';
 import { amendError, DevclusterError } from '#support/errors';
@@ -20,6 +21,7 @@ import { isRestart, pollIntervalMs, restartSettleMs, settleMs, takeoverMs } from
 import type { ChangeState } from './change-types.ts';
 import { type ChangeStateWithLeader, fetchComparableChange, readChangeState } from './internal/change-state.ts';
 import { assertUnlocked } from './internal/locks.ts';
+import { protectVolumes } from './internal/protect-volumes.ts';
 
 /** Other changes have the same result each time, so they are sent for as long as they are missing. */
 const maxLostRestarts = 3;
@@ -32,6 +34,8 @@ export interface SubmitLimits {
   /** On the clock of `performance.now()`. */
   deadline?: number | undefined;
   beforeSend?: BeforeSend;
+  /** Runs the wait for tasks with volumes that are stopping. If it is set, that time doesn't count towards the deadline. */
+  waitForVolumes?<T>(wait: (reports: Pick<ResidentOptions, 'onWait' | 'onStop' | 'onStall'>) => Promise<T>): Promise<T>;
 }
 
 /** Prepares for a change of the apps in `before`. It may return a function that undoes this if the change isn't stored. */
@@ -57,34 +61,66 @@ interface Recovery {
 /**
  * Sends a change. If the response is lost, it returns the deployment that Marathon has started for the change, and only
  * sends the change again if Marathon doesn't have it.
- * @throws DevclusterError MARATHON_CONFLICT, without sending it, if the change isn't forced and its apps are locked
+ * @throws DevclusterError MARATHON_CONFLICT, without sending it, if the change isn't forced and its apps are locked, or
+ * if it would start an instance on empty volumes
  * @throws DevclusterError with `details.unanswered` if it stays unknown whether Marathon has stored the change
  */
 export async function submitOnce(
   marathon: MarathonClient,
-  change: ChangeRequest,
+  request: ChangeRequest,
   options: ChangeOptions,
   limits: SubmitLimits = {},
 ): Promise<AcceptedChange> {
-  const { deadline = Number.POSITIVE_INFINITY } = limits;
-  // Without this reading, nothing shows whether the change is safe to send.
-  const before = await readChangeState(marathon, change);
-  if (!(change.options?.force ?? options.force)) await assertUnlocked(marathon, change, before);
-  const undoPreparation = await limits.beforeSend?.(change, before);
+  const { change, before, deadline, undo } = await prepareSubmission(marathon, request, options, limits);
   // If those requests were slow, the caller has already reported its timeout.
   if (performance.now() > deadline + graceMs) {
-    await undoPreparation?.();
+    await undo();
     throw new DevclusterError('missing', 'SERVICE_UNREACHABLE', 'Marathon does not answer in time; nothing was sent');
   }
   try {
     return await sendChange(marathon, change, options, before.apps);
   } catch (error) {
     if (!isResponseLost(error)) {
-      await undoPreparation?.();
+      await undo();
       throw error;
     }
-    return recoverChange({ marathon, change, options, before, error, leader: before.leader, lostResponses: 1 }, limits);
+    const recovery = { marathon, change, options, before, error, leader: before.leader, lostResponses: 1 };
+    return recoverChange(recovery, { ...limits, deadline });
   }
+}
+
+/** A change that may be sent now. */
+interface Submission {
+  change: ChangeRequest;
+  before: ChangeStateWithLeader;
+  deadline: number;
+  /** Takes the preparations back, if Marathon doesn't store the change. */
+  undo(): Promise<unknown>;
+}
+
+async function prepareSubmission(
+  marathon: MarathonClient,
+  change: ChangeRequest,
+  options: ChangeOptions,
+  { signal, deadline = Number.POSITIVE_INFINITY, beforeSend, waitForVolumes }: SubmitLimits,
+): Promise<Submission> {
+  // Without this reading, nothing shows whether the change is safe to send.
+  const before = await readChangeState(marathon, change);
+  if (!(change.options?.force ?? options.force)) await assertUnlocked(marathon, change, before);
+  const undoBeforeSend = await beforeSend?.(change, before);
+  const waitStart = performance.now();
+  // This step comes last, since Marathon may begin to stop another task at any time.
+  const protect = (limits: ResidentOptions) => protectVolumes(marathon, change, before, { signal, ...limits });
+  const scaledDown = await (waitForVolumes?.(protect) ?? protect({ deadline })).catch(async (error: unknown) => {
+    await undoBeforeSend?.();
+    throw error;
+  });
+  return {
+    change: scaledDown?.request ?? change,
+    before: scaledDown ? await readChangeState(marathon, change) : before,
+    deadline: deadline + (waitForVolumes ? performance.now() - waitStart : 0),
+    undo: () => Promise.all([scaledDown?.undo(), undoBeforeSend?.()]),
+  };
 }
 
 /** A proxy's 504, and the 500 of a Marathon that has forwarded the request, can also hide a stored change. */

@@ -1,12 +1,9 @@
 import type { ErrorBody } from '#protocols/marathon/types';
-import { adaptCommands } from '#support/command-lines';
 import { amendError, DevclusterError } from '#support/errors';
 import { isUnreachable } from '../../clients/http.ts';
 import type { ChangeOptions } from '../../clients/marathon.ts';
-import { runsUpstream } from '../../topology/services.ts';
 import type { Destination } from '../targets/destination.ts';
 import type { AcceptedChange, ChangeRequest, MarathonChange } from './change.ts';
-import { waitForStoppingVolumes } from './internal/stopping-volumes.ts';
 import { type SubmitLimits, submitOnce } from './submit-once.ts';
 
 /**
@@ -16,7 +13,7 @@ import { type SubmitLimits, submitOnce } from './submit-once.ts';
  * one would cost an app its volumes
  */
 export async function submitWhenUnlocked(
-  { marathon, ownDeployments, cluster }: Pick<Destination, 'marathon' | 'ownDeployments' | 'cluster'>,
+  { marathon, ownDeployments }: Pick<Destination, 'marathon' | 'ownDeployments'>,
   change: MarathonChange,
   force = false,
   limits: SubmitLimits = {},
@@ -28,35 +25,13 @@ export async function submitWhenUnlocked(
     for (const request of requests.slice(0, -1)) await submit(request);
     return submit(requests.at(-1)!);
   };
-  const assertLocksAreAbandoned = (error: unknown) => {
-    const locks = locksOf(error);
-    if (locks.length === 0 || !locks.every(ownDeployments.isAbandoned)) throw error;
-  };
-  const cancelLocks = (error: unknown) => {
-    assertLocksAreAbandoned(error);
-    return submitWith({ force: true });
-  };
   try {
     return await submitWith(force ? { force } : {});
   } catch (error) {
-    if (!cluster || !runsUpstream(cluster.plan, 'marathon') || isRemoval(change)) return cancelLocks(error);
-    assertLocksAreAbandoned(error);
-    const stoppingApps = await waitForStoppingVolumes(marathon, locksOf(error), limits);
-    if (stoppingApps.length > 0) throw explainUnfinishedStop(error as DevclusterError, stoppingApps);
-    // Another command may have locked the apps meanwhile.
-    return submitWith({}).catch(cancelLocks);
+    const locks = locksOf(error);
+    if (locks.length === 0 || !locks.every(ownDeployments.isAbandoned)) throw error;
+    return submitWith({ force: true });
   }
-}
-
-function isRemoval(change: MarathonChange): boolean {
-  return 'kind' in change && ['removeApp', 'removePod', 'removeGroup'].includes(change.kind);
-}
-
-function explainUnfinishedStop(conflict: DevclusterError, apps: readonly string[]): DevclusterError {
-  return amendError(conflict, {
-    message: `${apps.join(', ')} is still stopping, and the upstream Marathon would start it on new, empty volumes`,
-    hint: adaptCommands('Try again once its tasks have ended. If their node is down, `devcluster start` starts it.'),
-  });
 }
 
 /** Adds what became of a change to the error, if that says that Marathon is unreachable. */

@@ -11,12 +11,22 @@ import { identifyProcess, isAlive, type ProcessIdentity } from '#support/process
 export interface OwnDeployments {
   /** Records that this process waits for the deployment. It is synchronous, since Ctrl-C may follow at once. */
   begin(id: string): void;
-  /** Records that this process has stopped waiting for the deployment, although the process continues. */
-  leave(id: string): void;
+  /**
+   * Records that this process has stopped waiting for the deployment, although the process continues.
+   * @param scheduledIds the instances that wait for their launch, by their apps
+   */
+  leave(id: string, scheduledIds?: ReadonlyMap<string, ReadonlySet<string>>): void;
+  /** Returns what `leave` has recorded. */
+  readScheduledIds(id: string): Record<string, string[]>;
   /** Removes the record of a deployment that Marathon has finished. */
   end(id: string): void;
   /** Whether nobody waits for the deployment any more, so that it may be cancelled without asking. */
   isAbandoned(id: string): boolean;
+}
+
+/** The process that waits for a deployment. */
+interface DeploymentRecord extends ProcessIdentity {
+  scheduled?: Record<string, string[]>;
 }
 
 /** Records are deleted after this time, by which their deployments have ended or been forgotten. */
@@ -28,8 +38,9 @@ const retentionMs = 7 * 24 * 3600 * 1000;
  */
 export function trackOwnDeployments(folder: string, shared: boolean): OwnDeployments {
   const fileOf = (id: string) => join(folder, encodeURIComponent(id));
-  const write = (id: string, waitingProcess: ProcessIdentity | undefined) =>
-    writeFileSync(fileOf(id), JSON.stringify(waitingProcess), { mode: 0o600 });
+  const write = (id: string, record: DeploymentRecord | undefined) =>
+    writeFileSync(fileOf(id), JSON.stringify(record), { mode: 0o600 });
+  const read = (id: string) => JSON.parse(readFileSync(fileOf(id), 'utf8')) as DeploymentRecord;
   return {
     begin: (id) =>
       ignoringErrors(() => {
@@ -41,11 +52,15 @@ export function trackOwnDeployments(folder: string, shared: boolean): OwnDeploym
         }
         write(id, identifyProcess(process.pid));
       }),
-    // No process has this start time, so it counts as ended.
-    leave: (id) => ignoringErrors(() => write(id, { pid: process.pid, startTime: '' })),
+    leave(id, scheduledIds = new Map()) {
+      const scheduled = Object.fromEntries([...scheduledIds].map(([app, ids]) => [app, [...ids]]));
+      // No process has this start time, so it counts as ended.
+      ignoringErrors(() => write(id, { pid: process.pid, startTime: '', scheduled }));
+    },
+    readScheduledIds: (id) => valueOr(() => read(id).scheduled ?? {}, {}),
     end: (id) => ignoringErrors(() => rmSync(fileOf(id), { force: true })),
     isAbandoned(id) {
-      return valueOr(() => !isAlive(JSON.parse(readFileSync(fileOf(id), 'utf8')) as ProcessIdentity), !shared);
+      return valueOr(() => !isAlive(read(id)), !shared);
     },
   };
 }

@@ -3,6 +3,7 @@
 import type { PodJson } from '#protocols/marathon/pods';
 import type { MarathonReader } from '#protocols/marathon/reader';
 import type { AppInfo, AppJson } from '#protocols/marathon/types';
+import { definitionOf, type Workload } from '#protocols/marathon/workload';
 import { createLimiter } from '#support/async/limiter';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError, ifFound } from '#support/errors';
@@ -11,6 +12,7 @@ import { imagesOf } from '../definitions/shape.ts';
 import { describeEnd } from '../diagnosis/task-end.ts';
 import { findPod, readApp } from '../tasks/find-workload.ts';
 import { workloadKinds } from '../tasks/resolve-id.ts';
+import { chooseVersion, type RestoreGoal, type VersionChoice } from './choose-version.ts';
 import { type CommitAlias, listAliases, readCodeVersions } from './commit-aliases.ts';
 import { isOwnLabel } from './difference-text.ts';
 import { compareApp, type Difference } from './differences.ts';
@@ -87,67 +89,64 @@ export async function appHistory(
 }
 
 /** A version to restore. */
-export interface FoundVersion extends SelectedVersion {
-  /** The newer versions that were skipped because they are known to have failed. */
-  skipped: { version: string; failure: string }[];
+export interface FoundVersion extends Omit<SelectedVersion, 'version'>, Pick<VersionChoice, 'skipped'> {
+  /** The version, with the number of instances that it is to get. */
+  restored: StoredVersion;
 }
 
 /**
- * Finds the version to restore. With `to`, that is the named version or the newest version of that commit. Otherwise it
- * is the newest earlier version that differs from the current one and isn't known to have failed.
+ * Finds the version that `rollback --to` names: that version, or the newest one of that commit.
  * @param to a version, or the beginning of a commit's hash
  * @param stopVersions the versions that `stop` has made, which are only found if `to` is one of them
  * @throws DevclusterError notFound
  */
-export async function findVersion(
+export async function findNamedVersion(
   marathon: VersionReader,
   id: string,
-  to: string | undefined,
+  to: string,
   aliases: readonly CommitAlias[] = [],
   stopVersions: readonly string[] = [],
 ): Promise<FoundVersion> {
-  const current = await readApp(marathon, id);
   const versions = await sortedVersions(marathon, id);
   const candidates = versions.filter((version) => !stopVersions.includes(version));
-  if (to === undefined) return previousVersion(marathon, current, candidates);
   const found = versions.includes(to)
     ? { version: to }
     : await findVersionOfCommit(marathon, id, candidates, to, aliases);
-  if (found) return { ...found, skipped: [] };
+  if (found) return { ...found, restored: await marathon.version(id, found.version), skipped: [] };
   throw new DevclusterError('notFound', 'NO_SUCH_VERSION', `${id} has no version or commit ${to}`, {
     hint: adaptCommands`See \`devcluster history ${id}\`.`,
     details: { versions },
   });
 }
 
-/** Finds the version before the current one as {@link findVersion} does, but also for a pod. @throws DevclusterError notFound */
-export async function findPreviousVersion(marathon: VersionReader, id: string): Promise<FoundVersion> {
-  const pod = await findPod(marathon, id);
-  return pod ? previousVersion(marathon, pod, await marathon.podVersions(id)) : findVersion(marathon, id, undefined);
+/** Reads the history of an app or a pod, and chooses the version to go back to. */
+export async function findVersionToRestore(
+  marathon: VersionReader,
+  workload: Workload,
+  goal: RestoreGoal,
+): Promise<VersionChoice> {
+  const [stored, { failureOf, interimVersions }] = await Promise.all([
+    fetchStoredVersions(marathon, definitionOf(workload), Number.POSITIVE_INFINITY),
+    fetchVersionOutcomes(marathon, workload.id),
+  ]);
+  const versions = stored.filter(({ version }) => !interimVersions.has(version));
+  return chooseVersion({ workload, versions, failureOf }, goal);
 }
 
-async function previousVersion(
-  marathon: VersionReader,
-  current: AppInfo | PodJson,
-  versions: string[],
-): Promise<FoundVersion> {
-  const { id } = current;
-  const { failureOf, interimVersions } = await fetchVersionOutcomes(marathon, id);
-  const skipped: FoundVersion['skipped'] = [];
-  for (const version of versions.filter((each) => each < current.version && !interimVersions.has(each))) {
-    const app = await ('containers' in current ? marathon.podVersion(id, version) : marathon.version(id, version));
-    const changes = [compareApp(current, { ...app }), compareApp(app as AppInfo | PodJson, { ...current })];
-    if (changes.every(({ change }) => change === 'none')) continue;
-    const failure = failureOf(app);
-    if (failure === undefined) return { version, skipped };
-    skipped.push({ version, failure });
-  }
+/** Finds the version that `rollback` restores by default. @throws DevclusterError notFound / NO_EARLIER_VERSION */
+export async function findPreviousVersion(marathon: VersionReader, workload: Workload): Promise<FoundVersion> {
+  const { id } = workload;
+  const { restored, skipped } = await findVersionToRestore(marathon, workload, { kind: 'rollback' });
+  if (restored) return { restored, skipped };
   const [message, hint] = skipped[0]
     ? [
         `All earlier versions of ${id} that differ from the current one have failed`,
         adaptCommands`Deploy a corrected definition, or choose one from \`devcluster history ${id}\` with --to.`,
       ]
-    : [`${id} has no other version before ${current.version}`, 'There is nothing to go back to.'];
+    : [
+        `${id} has no other definition from before the current one`,
+        adaptCommands`There is nothing to go back to. \`devcluster history ${id}\` lists the versions for --to.`,
+      ];
   throw new DevclusterError('notFound', 'NO_EARLIER_VERSION', message, { hint, details: { skipped } });
 }
 

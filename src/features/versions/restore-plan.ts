@@ -97,6 +97,12 @@ export function labelsFor(app: Pick<StoredVersion, 'labels'>, { path, git, label
   };
 }
 
+export function scaleTo<T extends StoredVersion>(version: T, instances: number): T {
+  return 'containers' in version
+    ? { ...version, scaling: { ...version.scaling, instances } }
+    : { ...version, instances };
+}
+
 export function differInScaleOnly(a: StoredVersion, b: StoredVersion): boolean {
   return sameJson(withoutScale(a), withoutScale(b));
 }

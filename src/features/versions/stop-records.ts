@@ -1,7 +1,5 @@
 // Keeps in the cluster's folder what `stop` has done to an app or pod. A target has no such records.
 // The activity log doesn't mark the versions of `stop` as interim, since that would also excuse failed requests.
-//
-// The console can't read these records, so its rollback treats the versions of `stop` like those of `scale 0`.
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fromSafePath, isIdInGroup, toSafePath } from '#protocols/marathon/definition/path-id';

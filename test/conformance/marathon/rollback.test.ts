@@ -156,7 +156,7 @@ describe.skipIf(skippedWithout('git', 'rollbacks of apps in a folder'))('an app 
     expect(warnings).toEqual([expect.stringContaining('which have changed since that version. ')]);
   });
 
-  test('keeps its healthy task when `deploy --rollback` cancels a deployment of broken files', async () => {
+  test('keeps its healthy task when `deploy --rollback` undoes a deployment of broken files', async () => {
     const { marathon, commit, deploy, follow, taskIds, label, events } = await project('/failing');
     const good = await commit('good', { healthChecks });
     await deploy();
@@ -177,7 +177,7 @@ describe.skipIf(skippedWithout('git', 'rollbacks of apps in a folder'))('an app 
     expect(await planRestart()).toMatchObject({ kind: 'restartApp' });
   });
 
-  test('is not rolled back to the version that `deploy --rollback` has cancelled', async () => {
+  test('is not rolled back to the version that `deploy --rollback` has undone', async () => {
     const { marathon, commit, deploy, run } = await project('/cancelled');
     await commit('good', { healthChecks, env: { WORD: 'one' } });
     await deploy();
@@ -249,7 +249,7 @@ describe('behind a proxy that loses the response to every change', () => {
   });
 
   test.skipIf(skippedWithout('git', 'rollbacks behind a proxy')).each([
-    ['running', { cpus: 1000 }, ['POST', 'DELETE']],
+    ['running', { cpus: 1000 }, ['POST', 'PUT']],
     ['finished', { cmd: 'sleep 0.3; exit 3' }, ['PUT']],
   ])('`deploy --rollback` undoes a %s deployment', async (name, fault, undoMethods) => {
     const { url, storedChanges } = await startLossyProxy(mesos.marathon.url, 'reset');

@@ -1,5 +1,4 @@
-// Stopping an app for the trash cancels its deployment, so Marathon can't undo that deployment's changes to groups.
-// These pure functions plan the requests that do.
+// The definitions of apps don't undo a deployment's changes to groups. These pure functions plan the requests that do.
 
 import { parentOf } from './definition/path-id.ts';
 import type { GroupInfo, GroupInput } from './types.ts';

@@ -1,6 +1,6 @@
 // Marathon reports apps and pods in different forms. This is the view in which they are alike.
 import type { PodContainerStatus, PodInstanceStatus, PodJson, PodStatus } from './pods.ts';
-import type { AppInfo, DeploymentInfo, Task } from './types.ts';
+import type { AppInfo, AppJson, DeploymentInfo, Task } from './types.ts';
 
 /** An app or a pod, with its state. */
 export type Workload = AppInfo | PodStatus;
@@ -41,6 +41,11 @@ export const definitionOf = (workload: Workload) => (isPodStatus(workload) ? wor
 
 export function countDesiredInstances(workload: Workload): number {
   return isPodStatus(workload) ? workload.spec.scaling.instances : workload.instances;
+}
+
+export function declaresPersistentVolume(definition: AppJson | PodJson): boolean {
+  const volumes = 'containers' in definition ? definition.volumes : definition.container?.volumes;
+  return volumes?.some((volume) => 'persistent' in volume) ?? false;
 }
 
 /** Whether the version of a task or failure has the app's current configuration. */

@@ -1,4 +1,4 @@
-// Prepares the change that replaces a failed upgrade, so that Marathon 1.11 keeps the healthy tasks. The commands, the
+// Prepares the change that replaces a failed upgrade, so that Marathon 1.9 to 1.11 keeps the healthy tasks. The commands, the
 // library and the console's page all use this.
 //
 // The failed version's tasks are wiped while its deployment still holds the lock. Marathon forgets them at once, and
@@ -8,10 +8,12 @@
 
 import { sleep } from '#support/async/retry';
 import { DevclusterError, messageOf } from '#support/errors';
-import { isKnownVersion } from '../marathon/known-version.ts';
-import type { AppInfo, AppJson, DeploymentInfo, MarathonInfo, Task } from '../marathon/types.ts';
+import { sameJson } from '#support/values/same-json';
+import { omitResponseFields } from '../marathon/app-fields.ts';
+import { findKillOrder } from '../marathon/known-version.ts';
+import type { AppInfo, AppJson, DeploymentInfo, MarathonInfo } from '../marathon/types.ts';
 import { findSurplus, type UpgradeState } from '../marathon/upgrade-surplus.ts';
-import { listTasks } from '../marathon/workload.ts';
+import { declaresPersistentVolume, listTasks } from '../marathon/workload.ts';
 
 export interface UpgradeEffects {
   info(): Promise<MarathonInfo>;
@@ -33,6 +35,18 @@ export interface WipeOptions {
   isUnanswered?(error: unknown): boolean;
   /** The ids of the instances that events have shown as scheduled, by their apps. */
   scheduledIds?: ReadonlyMap<string, ReadonlySet<string>> | undefined;
+  /**
+   * Whether the deployment is only cancelled. A restart's tasks then stay: they run the same definition as the old ones,
+   * and so may get ready at any moment, which would cost an old task too.
+   */
+  isCancellation?: boolean;
+}
+
+export interface WipeResult {
+  /** The apps that have lost tasks. */
+  wipedIds: string[];
+  /** The apps that keep a surplus of instances which wait for room, since their ids are unknown. */
+  queuedIds: string[];
 }
 
 /** The state of the work on one app. */
@@ -42,8 +56,8 @@ interface AppWipe extends WipeOptions {
   /** The tasks that a wipe was sent for. None is sent again, even if the response was lost. */
   wipedIds: Set<string>;
   wipeCount: number;
-  /** Whether a version of the app has a persistent volume, for those that were read. */
-  versions: Map<string, boolean>;
+  /** The versions that were read. Those that Marathon has dropped are undefined. */
+  versions: Map<string, AppJson | undefined>;
   /** Since when only instances in the launch queue have been too many. */
   queuedSince?: number | undefined;
   /** The latest reading. */
@@ -59,19 +73,18 @@ const maxExtraWipes = 3;
 /**
  * Wipes the failed tasks of the apps whose upgrades are unfinished, and waits for the old tasks that are stopping.
  * @param ids the apps that the next change replaces
- * @returns the apps that have lost tasks
  * @throws DevclusterError UPGRADE_NOT_REPLACED, after which the change must not be sent
  */
 export async function wipeFailedUpgrades(
   effects: UpgradeEffects,
   ids: readonly string[],
   options: WipeOptions,
-): Promise<string[]> {
+): Promise<WipeResult> {
   const wipes = ids.map(
     (id): AppWipe => ({ ...options, effects, id, wipedIds: new Set(), wipeCount: 0, versions: new Map() }),
   );
   try {
-    if (ids.length === 0 || !isKnownVersion((await effects.info()).version)) return [];
+    if (ids.length === 0 || !findKillOrder((await effects.info()).version)) return { wipedIds: [], queuedIds: [] };
     const keepTrying = (error: unknown) =>
       options.isUnanswered?.(error) && performance.now() < options.deadline ? false : Promise.reject(error);
     // All apps are read in every round, since one may get new tasks while another is waited for.
@@ -82,7 +95,10 @@ export async function wipeFailedUpgrades(
   } catch (error) {
     throw options.signal?.aborted ? error : createUnreplacedError(wipes, error);
   }
-  return wipes.filter(({ wipeCount }) => wipeCount > 0).map(({ id }) => id);
+  return {
+    wipedIds: wipes.filter(({ wipeCount }) => wipeCount > 0).map(({ id }) => id),
+    queuedIds: wipes.filter(({ queuedSince }) => queuedSince !== undefined).map(({ id }) => id),
+  };
 }
 
 /** @returns whether the change may be sent now */
@@ -100,10 +116,11 @@ async function advanceWipes(effects: UpgradeEffects, wipes: readonly AppWipe[]):
 
 async function advanceWipe(wipe: AppWipe, state: UpgradeState): Promise<boolean> {
   const surplus = findSurplus(state);
+  if (!surplus?.hasExtraInstances) wipe.queuedSince = undefined;
   if (!surplus || wipe.wipeCount > state.app.instances + maxExtraWipes) return true;
   // A task that gets ready between the reading and the wipe costs an old one, so nothing else may lie between them.
   if (await readNewVersions(wipe, state.app)) return false;
-  if (hasVolumes(wipe, state.app)) return true;
+  if (hasVolumes(wipe, state.app) || (wipe.isCancellation && isRestart(wipe, state.app))) return true;
   const taskIds = surplus.failedTaskIds.filter((id) => !wipe.wipedIds.has(id));
   if (taskIds.length > 0) {
     wipe.signal?.throwIfAborted();
@@ -115,17 +132,16 @@ async function advanceWipe(wipe: AppWipe, state: UpgradeState): Promise<boolean>
     wipe.queuedSince = undefined;
     return false;
   }
+  if (!surplus.hasExtraInstances) return true;
   wipe.queuedSince ??= performance.now();
-  return !surplus.hasExtraInstances || performance.now() - wipe.queuedSince >= launchWaitMs;
+  return performance.now() - wipe.queuedSince >= launchWaitMs;
 }
 
-const declaresVolume = (app: AppJson | undefined): boolean =>
-  app?.container?.volumes?.some((volume) => 'persistent' in volume) === true;
-
 /** @returns whether a task had a version that wasn't known yet */
-async function readNewVersions({ effects, versions }: AppWipe, { id, tasks = [] }: AppInfo): Promise<boolean> {
-  const unknown = new Set(tasks.flatMap(({ version }) => (version && !versions.has(version) ? version : [])));
-  for (const version of unknown) versions.set(version, declaresVolume(await effects.findVersion(id, version)));
+async function readNewVersions({ effects, versions }: AppWipe, app: AppInfo): Promise<boolean> {
+  const all = [app, ...(app.tasks ?? [])].flatMap(({ version }) => version ?? []);
+  const unknown = new Set(all.filter((version) => !versions.has(version)));
+  for (const version of unknown) versions.set(version, await effects.findVersion(app.id, version));
   return unknown.size > 0;
 }
 
@@ -134,8 +150,19 @@ async function readNewVersions({ effects, versions }: AppWipe, { id, tasks = [] 
  * volumes even if it has ended, or if Marathon has dropped its version.
  */
 function hasVolumes({ versions }: AppWipe, app: AppInfo): boolean {
-  const isResident = ({ version = '', localVolumes }: Task) => versions.get(version) || localVolumes?.length;
-  return declaresVolume(app) || app.tasks?.some(isResident) === true;
+  const definitions = [app, ...versions.values()].filter((each) => each !== undefined);
+  return (
+    definitions.some(declaresPersistentVolume) || (app.tasks ?? []).some(({ localVolumes }) => localVolumes?.length)
+  );
+}
+
+/** Whether all tasks have the app's present definition. */
+function isRestart({ versions }: AppWipe, { version: current, tasks = [] }: AppInfo): boolean {
+  const [first, ...others] = [current, ...tasks.flatMap(({ version }) => version ?? [])].map((each) =>
+    versions.get(each),
+  );
+  const toConfiguration = (app: AppJson) => ({ ...omitResponseFields(app), instances: 0 });
+  return others.every((other) => first && other && sameJson(toConfiguration(first), toConfiguration(other)));
 }
 
 function createUnreplacedError(wipes: readonly AppWipe[], cause: unknown): DevclusterError {

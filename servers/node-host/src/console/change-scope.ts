@@ -13,10 +13,11 @@ import {
   type Workload,
 } from '#protocols/marathon/workload';
 import type { RestoredVersion } from '#protocols/operations/image-tags';
+import { listMembers } from '#protocols/operations/undo-plan';
 import { fallBackTo } from '#support/ignored-errors';
 import { isObject } from '#support/values/is-object';
 import { fetchJson, fetchWorkloads, type MarathonRelay } from './marathon-relay.ts';
-import { fetchEarlierGroups, listMembers } from './undo-deployment.ts';
+import { planUndo } from './undo-deployment.ts';
 
 export interface PageChange {
   method: string;
@@ -62,8 +63,11 @@ async function fetchWorkloadScope(
 ): Promise<ChangeScope> {
   const { method, json } = change;
   if (method === 'POST') return { affected: workloads.filter(({ id }) => path === `${id}/restart`) };
-  if (method === 'PUT' && Array.isArray(json))
-    return { affected: workloads.filter(({ id }) => json.some((app) => app?.id === id)) };
+  if (method === 'PUT' && Array.isArray(json)) {
+    const findSent = ({ id }: Workload): RestoredVersion | undefined => json.find((app) => app?.id === id);
+    const affected = workloads.filter(findSent);
+    return { affected, restored: affected.flatMap((each) => selectOtherImages(findSent(each)!, each)) };
+  }
   const workload = workloads.find(({ id }) => id === path);
   if (!workload) return findKillScope(path, workloads);
   const affected = [workload];
@@ -72,9 +76,13 @@ async function fetchWorkloadScope(
   const stored = isWhole ? undefined : await fetchRequestedVersion<RestoredVersion>(relay, change);
   if (stored) return { affected, restored: [stored] };
   // The page restores a pod, or an app whose labels it has to rewrite, by sending the whole definition.
-  const sent: RestoredVersion = { ...json, id: path };
+  return { affected, restored: selectOtherImages({ ...json, id: path }, workload) };
+}
+
+/** Returns the sent definition if it pins other images than the workload does now. */
+function selectOtherImages(sent: RestoredVersion, workload: Workload): RestoredVersion[] {
   const [sentPins, pins] = [sent, definitionOf(workload)].map(({ labels }) => labels?.[sourceLabels.imageIds]);
-  return { affected, restored: sentPins === pins ? [] : [sent] };
+  return sentPins === pins ? [] : [sent];
 }
 
 function findKillScope(path: string, workloads: readonly Workload[]): ChangeScope {
@@ -119,7 +127,7 @@ async function fetchUndoScope(
   if (isSet(url, 'force')) return { affected };
   const removed = affected.filter(({ id }) => listAddedIds(undone).includes(id));
   // Marathon can undo a deployment whose earlier version it no longer lists.
-  const earlier = listMembers(await fetchEarlierGroups(relay, undone).catch(fallBackTo([])));
-  const restored = earlier.filter(({ id }) => listAffectedIds(undone).includes(id)).map(definitionOf);
+  const plan = await planUndo(relay, undone).catch(fallBackTo(undefined));
+  const restored = plan?.earlierWorkloads.map(definitionOf) ?? [];
   return { affected, removed, restored, undone };
 }

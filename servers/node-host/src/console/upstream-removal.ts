@@ -5,6 +5,7 @@ import { entryGraceMs } from '#protocols/devcluster/graceful-stops';
 import { completePartialUpdate } from '#protocols/marathon/definition/partial-update';
 import {
   countDesiredInstances,
+  declaresPersistentVolume,
   definitionOf,
   isPodStatus,
   listInstances,
@@ -47,7 +48,7 @@ export async function sendRemoval(
 ): Promise<IncomingMessage> {
   const undo =
     undone &&
-    (await planUndo(relay, undone, removed).catch((error: unknown) => {
+    (await planUndo(relay, undone).catch((error: unknown) => {
       throw createRefusal(apps, error, true);
     }));
   const forcedQuery = `?${new URLSearchParams({ ...Object.fromEntries(url.searchParams), force: 'true' })}`;
@@ -61,7 +62,7 @@ export async function sendRemoval(
     startApp: ({ instances }, current) => sendScaling(relay, current, instances),
   };
   const outcome = await removeKeepingData(effects, apps, (track) =>
-    track(undo ? sendUndo(relay, undo, forcedQuery) : sendChange(relay, method, path, json)),
+    track(undo ? sendUndo(relay, undo, removed, forcedQuery) : sendChange(relay, method, path, json)),
   );
   if ('result' in outcome) return outcome.result;
   const { error, wasSent, stops } = outcome;
@@ -71,7 +72,7 @@ export async function sendRemoval(
 
 export async function findAppsWithData(relay: MarathonRelay, workloads: readonly Workload[]): Promise<RemovedApp[]> {
   const apps: RemovedApp[] = [];
-  for (const workload of workloads.filter(hasPersistentVolume)) {
+  for (const workload of workloads.filter((each) => declaresPersistentVolume(definitionOf(each)))) {
     const volumes = await fetchVolumes(relay, workload.id).catch((error: unknown) => {
       throw createRefusal([workload], error, true);
     });
@@ -81,11 +82,6 @@ export async function findAppsWithData(relay: MarathonRelay, workloads: readonly
     apps.push({ id: workload.id, instances: countDesiredInstances(workload), workload, volumes, hasLostVolumes });
   }
   return apps;
-}
-
-function hasPersistentVolume(workload: Workload): boolean {
-  const volumes = isPodStatus(workload) ? workload.spec.volumes : workload.container?.volumes;
-  return volumes?.some((volume) => 'persistent' in volume) ?? false;
 }
 
 async function sendScaling(relay: MarathonRelay, workload: Workload, instances: number, query = ''): Promise<void> {

@@ -135,13 +135,10 @@ export function submitBatch(
     if (losses.length === 0 && !options.rollback) return runDeployment(masked, destination, deployment, options);
     const { keepDataOfFailedApps, runRemoval } = await import('../../trash/remove.ts');
     const mayClone = options.rollback && destination.cluster && deletesDestroyedVolumes(destination.cluster);
-    const maySplit = options.rollback && removedIds.length > 0;
-    const recording = mayClone || maySplit ? recordGroups(destination.marathon, roots) : undefined;
+    const recording = options.rollback ? recordGroups(destination.marathon, roots) : undefined;
     // A target may not let its user read the root group.
-    let groups = await (mayClone ? recording : recording?.catch(fallBackTo(undefined)));
-    const beforeRollback = async (addedIds: string[], laterApps: readonly string[], hasEarlierRemovals: boolean) => {
-      // Marathon restores the groups itself when it cancels a whole group's deployment.
-      if (!mayClone && !hasEarlierRemovals) groups = undefined;
+    const groups = await (mayClone ? recording : recording?.catch(fallBackTo(undefined)));
+    const beforeRollback = async (addedIds: string[], laterApps: readonly string[]) => {
       await keepDataOfFailedApps(masked, destination, { roots: addedIds, laterApps }, options);
       // A newly enforced role would keep the earlier apps out. What Marathon refuses now is tried again at the end.
       await groups?.restoreSettings().catch(publishIgnoredError);

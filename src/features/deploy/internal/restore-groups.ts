@@ -1,4 +1,4 @@
-// Undoes a failed deployment's changes to groups, for `--rollback` on upstream agents or after a group's parts.
+// Undoes a failed deployment's changes to groups, for `--rollback`.
 
 import { isIdInGroup, rootPath } from '#protocols/marathon/definition/path-id';
 import { listAddedEmptyGroups, listGroups, planGroupUpdates } from '#protocols/marathon/group-restore';

@@ -19,27 +19,27 @@ import { withHealthyTasksKept } from '../keep-healthy-tasks.ts';
 import { planRemoval } from '../removal.ts';
 import { submitOnce } from '../submit-once.ts';
 import { applyChange } from '../wait.ts';
-import { type DefinitionSnapshot, planUndo } from './rollback-plan.ts';
+import {
+  type DefinitionSnapshot,
+  findRestoredVersions,
+  listUndoDefinitions,
+  type StateBefore,
+} from './rollback-plan.ts';
 import { createTimeToStop } from './time-to-stop.ts';
 
 /** What a rollback needs on upstream agents, where apps are stopped before their removal. */
 export interface RollbackPreparation {
   /** The earlier definitions of the apps that were scaled to 0 for this deployment. */
   stoppedApps?: DefinitionSnapshot | undefined;
-  /**
-   * The callback gets the apps that the rollback will remove, all that it will change, and whether earlier parts of a
-   * group have removed apps.
-   */
-  beforeRollback?:
-    | ((removedIds: string[], changedIds: readonly string[], hasEarlierRemovals: boolean) => Promise<void>)
-    | undefined;
+  /** The callback gets the apps that the rollback will remove, and all that it will change. */
+  beforeRollback?: ((removedIds: string[], changedIds: readonly string[]) => Promise<void>) | undefined;
 }
 
 /** The state of one call of `rollBack`. */
 interface Rollback extends RollbackPreparation {
   context: OperationContext;
   destination: Destination;
-  before: DefinitionSnapshot;
+  before: StateBefore;
   /** The apps and pods that were removed just before the deployment, since its group was sent in parts. */
   removedEarlier?: readonly string[] | undefined;
   timeoutMs: number;
@@ -62,14 +62,27 @@ export async function rollBack(
   // There is nothing to undo if no app was changed.
   if (details.apps.length === 0) return error;
   const waiting: string[] = [];
-  const earlierVersions = details.apps.flatMap((id) => options.before.get(id) ?? []);
-  const fileWarnings = await describeOtherFiles(earlierVersions);
-  await warnThatSchemaStays(context, destination, details.apps);
   const rollback = { ...options, context, destination, waiting };
-  const restore = () => withRestoredImages(context, destination, earlierVersions, () => revert(rollback, details));
+  let fileWarnings: string[] = [];
   try {
-    const addedIds = details.apps.filter((id) => !options.before.has(id));
-    await options.beforeRollback?.(addedIds, details.apps, options.removedEarlier !== undefined);
+    const {
+      versions: restored,
+      unrestoredIds,
+      notes,
+    } = await findRestoredVersions(destination, details.apps, options.before);
+    for (const note of notes) context.progress.note(note);
+    const addedIds = details.apps.filter((id) => !options.before.definitions.has(id));
+    const unrestored = unrestoredIds.map(
+      (id) => `${id} isn't rolled back, since none of its earlier versions has worked.`,
+    );
+    if (restored.size + addedIds.length === 0)
+      return amendError(error, { hint: [...unrestored, error.hint].join('\n') });
+    const earlierVersions = [...restored.values()];
+    fileWarnings = await describeOtherFiles(earlierVersions);
+    await warnThatSchemaStays(context, destination, details.apps);
+    await options.beforeRollback?.(addedIds, details.apps);
+    const undo = () => revert(rollback, details, { addedIds, restored });
+    const restore = () => withRestoredImages(context, destination, earlierVersions, undo);
     await runStep(context.progress, 'roll back', restore, { describeError: messageOf });
     const idsAtRisk = details.apps.filter((id) => destination.appsAtRisk?.has(id));
     const subject = fileWarnings.length > 0 || idsAtRisk.length > 0 ? 'The earlier definition' : 'What ran before';
@@ -78,7 +91,9 @@ export async function rollBack(
     const nextStep = chooseDeployWording({ deploy: 'deploy it again', save: 'save' });
     const outage =
       idsAtRisk.length > 0 ? [`Healthy tasks of ${idsAtRisk.join(', ')} may have been stopped meanwhile.`] : [];
-    const hint = [`${outcomeText}. Correct the app, then ${nextStep}.`, ...outage, ...fileWarnings].join('\n');
+    const hint = [`${outcomeText}. Correct the app, then ${nextStep}.`, ...unrestored, ...outage, ...fileWarnings].join(
+      '\n',
+    );
     return amendError(error, { code: 'ROLLED_BACK', hint });
   } catch (failure) {
     // The step isn't shown with --quiet, so the hint repeats the reason.
@@ -97,24 +112,29 @@ async function describeOtherFiles(versions: readonly StoredVersion[]): Promise<s
   return sentences;
 }
 
-/** Cancels the deployment or, if Marathon has finished it, undoes its changes. */
-async function revert(rollback: Rollback, failed: FailedDeployment): Promise<void> {
-  const { before, destination } = rollback;
-  const { marathon } = destination;
-  const cancel = { kind: 'cancelDeployment', id: failed.deployment, apps: failed.apps, restores: before } as const;
-  // A cancellation would bring the stopped apps back with 0 instances, and those that were removed earlier not at all.
-  const canCancel = !rollback.stoppedApps?.size && !rollback.removedEarlier;
-  if (canCancel && (await ifFound(applyAndWait(rollback, failed.apps, cancel)))) return;
+/**
+ * Sends the earlier definitions. A cancellation would stamp them with a time from Marathon's own start, which disorders
+ * their history, and makes all tasks count as current. So only a deployment that has changed no app is cancelled.
+ */
+async function revert(
+  rollback: Rollback,
+  failed: FailedDeployment,
+  { addedIds, restored }: { addedIds: readonly string[]; restored: DefinitionSnapshot },
+): Promise<void> {
+  const { marathon } = rollback.destination;
+  const cancel = { kind: 'cancelDeployment', id: failed.deployment, apps: failed.apps } as const;
+  if (addedIds.length === failed.apps.length && (await ifFound(applyAndWait(rollback, [], cancel)))) return;
   const options = { force: true };
-  const now = await fetchDeployedDefinitions(marathon);
-  const { added, ...earlier } = planUndo(failed.apps, before, now);
+  const [now, deployments] = await Promise.all([fetchDeployedDefinitions(marathon), marathon.deployments()]);
+  const earlier = listUndoDefinitions(restored, now, !deployments.some(({ id }) => id === failed.deployment));
   const adaptRoles = (definitions: readonly WorkloadDefinition[]) =>
     Promise.all(definitions.map((each) => replaceOutdatedRole(marathon, each, now.get(each.id))));
   const [apps, pods] = await Promise.all([adaptRoles(earlier.apps), adaptRoles(earlier.pods)]);
   // Added apps go first, since they may hold ports and resources that the earlier ones need.
-  for (const id of added) await applyAndWait(rollback, [], { ...(await planRemoval(marathon, id)), options });
-  const earlierAppIds = failed.apps.filter((id) => before.has(id) && !pods.some((pod) => pod.id === id));
-  if (earlierAppIds.length > 0) await applyAndWait(rollback, earlierAppIds, { kind: 'putApps', apps, options });
+  for (const id of addedIds.filter((each) => now.has(each)))
+    await applyAndWait(rollback, [], { ...(await planRemoval(marathon, id)), options });
+  const appIds = [...restored.keys()].filter((id) => !pods.some((pod) => pod.id === id));
+  if (appIds.length > 0) await applyAndWait(rollback, appIds, { kind: 'putApps', apps, options });
   for (const pod of pods) await applyAndWait(rollback, [pod.id], { kind: 'putPod', pod, options });
 }
 
@@ -134,20 +154,31 @@ async function applyAndWait(
     stopWaiting.abort();
   };
   const signal = AbortSignal.any([context.signal, stopWaiting.signal]);
-  const { beforeSend, countStoppingMs, finish, leave } = createTimeToStop(context, destination);
+  const { beforeSend, waitForVolumes, countStoppingMs, finish, leave } = createTimeToStop(context, destination);
   const options = { timeoutMs, countStoppingMs, signal, verification, onProgress };
   const deadline = performance.now() + timeoutMs;
   const guard = { progress: context.progress, signal, deadline, destination };
-  const limits = { signal, deadline, beforeSend: withHealthyTasksKept(guard, beforeSend) };
-  const send = () => submitOnce(destination.marathon, change, { purpose: 'rollback' }, limits);
+  const limits = { signal, deadline, waitForVolumes, beforeSend: withHealthyTasksKept(guard, beforeSend) };
+  const { ownDeployments } = destination;
+  let deploymentId: string | undefined;
+  const send = async () => {
+    const accepted = await submitOnce(destination.marathon, change, { purpose: 'rollback' }, limits);
+    deploymentId = accepted.deploymentId;
+    ownDeployments.begin(deploymentId);
+    return accepted;
+  };
   const outcome = await applyChange(destination.marathon, send, options).catch(async (failure: unknown) => {
+    if (deploymentId) ownDeployments.leave(deploymentId);
     await leave();
     if (isFailedDeployment(failure))
       for (const diagnosis of failure.details.troubles)
         onProgress(`${diagnosis.app}: ${diagnosis.sentence}`, diagnosis);
     if (!stopWaiting.signal.aborted) throw failure;
   });
-  if (outcome) await finish();
+  if (outcome) {
+    ownDeployments.end(outcome.id);
+    await finish();
+  }
   if (outcome?.state === 'failed') throw new Error(outcome.reason);
   return true;
 }

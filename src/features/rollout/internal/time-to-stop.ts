@@ -1,17 +1,21 @@
 // The rule for every change that a command sends to the user's own cluster: tasks with volumes get the time to write
 // their data. It decides from what `submitOnce` has read anyway, so other changes cost no request.
 
+import { adaptCommands } from '#support/command-lines';
 import type { OperationContext } from '../../context.ts';
 import { declaredVolumes } from '../../definitions/volumes.ts';
+import { describeUnhealthyStall } from '../../diagnosis/stalled-upgrades.ts';
 import type { Destination } from '../../targets/destination.ts';
 import type { PlannedStop, StopGrant } from '../../volumes/stop-grant.ts';
 import { type StopTimer, startStopTimer } from '../../volumes/stop-timer.ts';
-import type { BeforeSend } from '../submit-once.ts';
+import type { BeforeSend, SubmitLimits } from '../submit-once.ts';
 import type { RequestAction } from './request-actions.ts';
 
 /** The time that was granted for the changes of one deployment. */
 export interface TimeToStop {
   beforeSend: BeforeSend;
+  /** Reports the wait for the tasks that are stopping before a change can be sent, and counts its time. */
+  waitForVolumes: NonNullable<SubmitLimits['waitForVolumes']>;
   /** Returns how much of that time the tasks have used so far. */
   countStoppingMs(): number;
   /** Withdraws the requests after the deployment's end, and warns of each app that was killed all the same. */
@@ -28,6 +32,7 @@ export function createTimeToStop(
 ): TimeToStop {
   const { cluster, marathon } = destination;
   const timers = new Map<StopGrant, StopTimer>();
+  const waits: { start: number; end?: number }[] = [];
   let hasEnded = false;
   const takeGrants = () => {
     const grants = [...timers.keys()];
@@ -56,7 +61,37 @@ export function createTimeToStop(
         return grant.withdraw();
       };
     },
-    countStoppingMs: () => [...timers.values()].reduce((sum, timer) => sum + timer.countMs(), 0),
+    async waitForVolumes(wait) {
+      const period: (typeof waits)[number] = { start: Number.POSITIVE_INFINITY };
+      const interruptMessages: string[] = [];
+      const begin = (note: string) => {
+        period.start = Math.min(period.start, performance.now());
+        context.progress.note(`  ${note}`);
+      };
+      waits.push(period);
+      try {
+        const result = await wait({
+          onWait: (ids) =>
+            begin(`${ids.join(', ')}: waiting until Marathon has stopped or started its task, to keep its volumes`),
+          onStop({ id }) {
+            begin(`${id}: stopping what isn't healthy first, since Marathon won't replace it; its volumes stay`);
+            const message = adaptCommands`${id} is left with fewer instances, and keeps its data. Deploy it again, or run \`devcluster scale\`.`;
+            interruptMessages.push(message);
+            context.interruptMessages?.add(message);
+          },
+          onStall: (workload) => context.progress.warn(describeUnhealthyStall(workload)),
+        });
+        for (const message of interruptMessages) context.interruptMessages?.delete(message);
+        return result;
+      } finally {
+        period.end = performance.now();
+      }
+    },
+    countStoppingMs() {
+      const grantedMs = [...timers.values()].reduce((sum, timer) => sum + timer.countMs(), 0);
+      const waitedMs = waits.reduce((sum, { start, end = performance.now() }) => sum + Math.max(0, end - start), 0);
+      return grantedMs + waitedMs;
+    },
     async finish() {
       const warnings = await Promise.all(takeGrants().map((grant) => grant.withdraw()));
       for (const warning of new Set(warnings.flat())) context.progress.warn(warning);

@@ -1,12 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { makeApp } from '#marathon/test/unit/model/make';
-import {
-  actOnNode,
-  appOperations,
-  podOperations,
-  replaceApp,
-  undoDeployment,
-} from '../../../../src/console/data/actions.ts';
+import { actOnNode, appOperations, podOperations, replaceApp } from '../../../../src/console/data/actions.ts';
 import { toAppDefinition } from '../../../../src/features/definitions/responses.ts';
 
 const abort = () => Promise.reject(new TypeError('Failed to fetch'));
@@ -172,12 +166,6 @@ describe('during a failed upgrade', () => {
     const sent = serveUpgrade(['/web']);
     await replaceApp('/web', JSON.stringify(toAppDefinition(stored)), false);
     expect(sent).toEqual([expect.stringContaining('force=false')]);
-  });
-
-  it('wipes them before Undo', async () => {
-    const sent = serveUpgrade(['/web']);
-    expect(await runToEnd(undoDeployment('failed', ['/web']))).toBe('done');
-    expect(sent).toEqual([wipe, expect.stringMatching(/^deployments\/failed/)]);
   });
 
   it('sends nothing if the deployment locks other apps too', async () => {

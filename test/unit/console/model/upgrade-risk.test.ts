@@ -14,8 +14,8 @@ it.each([
   expect(mayStopHealthyTasks(cluster as ConsoleCluster)).toBe(expected);
 });
 
-const checked = { healthChecks: [{ protocol: 'MESOS_HTTP' }] } as AppInfo;
-const app = { ...checked, id: '/web', instances: 3, tasks: [{ id: 'old', state: 'TASK_RUNNING' }] } as AppInfo;
+const checked = { id: '/web', cmd: 'old', healthChecks: [{ protocol: 'MESOS_HTTP' }] } as AppInfo;
+const app = { ...checked, cmd: 'new', instances: 3, tasks: [{ id: 'old', state: 'TASK_RUNNING' }] } as AppInfo;
 const upgrades = {
   finished: { oldVersions: [], newVersion: checked },
   crashing: { oldVersions: [checked], newVersion: checked },
@@ -33,7 +33,16 @@ it.each([
   [{ kind: 'scale', instances: 2 }, 'finished', true],
   [{ kind: 'scale', instances: 0 }, 'unchecked', false],
 ] as const)('knows whether %j needs a warning if the upgrade is %s', (effect, upgrade, expected) => {
-  expect(describeTaskRisk({ id: '/web', ...effect }, app, upgrades[upgrade]) !== undefined).toBe(expected);
+  expect(describeTaskRisk({ id: '/web', ...effect }, app, upgrades[upgrade], '1.11.24') !== undefined).toBe(expected);
+});
+
+it.each([
+  ['TASK_FAILED', true],
+  ['TASK_STAGING', false],
+])('knows whether cancelling a restart with a new task in %s needs a warning', (state, expected) => {
+  const restarting = { ...app, ...checked, tasks: [...app.tasks!, { id: 'new', state }] } as AppInfo;
+  const warning = describeTaskRisk({ id: '/web', kind: 'cancel' }, restarting, upgrades.crashing, '1.11.24');
+  expect(warning !== undefined).toBe(expected);
 });
 
 it('takes a definition that only differs in its instances for a scaling', () => {

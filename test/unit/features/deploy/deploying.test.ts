@@ -141,13 +141,22 @@ describe("a rollback's image", () => {
     const { progress, warnings } = recordProgress();
     const version = { id: '/web', container: { docker: { image: 'web:1' } }, labels: { 'devcluster.image': label } };
     const context = { env: { XDG_STATE_HOME: folder }, progress, signal: new AbortController().signal };
-    // Images are restored before Marathon is asked, so it doesn't matter that this client fails.
+    // Images are restored before the change is sent, so it doesn't matter that this client fails.
     const events = () => {
       throw new Error('no Marathon');
     };
-    const destination = { name: 'dev', marathon: { events }, cluster: { plan: { runtime } } };
+    const none = async () => [];
+    const destination = {
+      name: 'dev',
+      marathon: { events, apps: none, appsWithTasks: none, pods: none, deployments: none },
+      cluster: { plan: { runtime } },
+    };
     const error = new DevclusterError('deployment', 'DEPLOYMENT_FAILED', 'fails', { details: { apps: ['/web'] } });
-    const options = { before: new Map([['/web', version as never]]), timeoutMs: 60_000, stayUpMs: 0 };
+    const options = {
+      before: { definitions: new Map([['/web', version as never]]), unfinishedIds: [] },
+      timeoutMs: 60_000,
+      stayUpMs: 0,
+    };
     await rollBack(context as never, destination as never, error as never, options);
     const log = await readFile(join(folder, 'calls'), 'utf8');
     expect([log.split('\n').slice(0, -1), warnings]).toEqual([calls, expectedWarnings]);

@@ -3,7 +3,6 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { DevclusterError } from '#support/errors';
 import type { AppInput } from '../../../../src/clients/marathon.ts';
-import { fetchDeployedDefinitions } from '../../../../src/clients/workloads.ts';
 import { toDefinitions } from '../../../../src/features/definitions/definition.ts';
 import { deployDefinitions } from '../../../../src/features/deploy/deploy.ts';
 import { planRollback } from '../../../../src/features/deploy/restore-version.ts';
@@ -11,6 +10,7 @@ import { listCancelledApps } from '../../../../src/features/planner/cancelled-up
 import { sendChange, toChange } from '../../../../src/features/rollout/change.ts';
 import { findInterruptedUpgrades } from '../../../../src/features/rollout/internal/interrupted-upgrades.ts';
 import { rollBack } from '../../../../src/features/rollout/internal/rollback.ts';
+import { readStateBefore } from '../../../../src/features/rollout/internal/rollback-plan.ts';
 import { planRemoval } from '../../../../src/features/rollout/removal.ts';
 import { runDeployment } from '../../../../src/features/rollout/run-deployment.ts';
 import { buildDestination } from '../../../support/builders.ts';
@@ -25,7 +25,7 @@ function setUp(initial?: Parameters<typeof createScriptedMarathon>[0]) {
   const { progress, ...output } = recordProgress();
   const controller = new AbortController();
   const context = { cwd: '/', env: {}, progress, signal: controller.signal };
-  const ownDeployments = { begin() {}, end() {}, leave: vi.fn() };
+  const ownDeployments = { begin() {}, end() {}, leave: vi.fn(), readScheduledIds: () => ({}) };
   const destination = buildDestination({ marathon: marathon.client, mesos: async () => {}, ownDeployments });
   const deploy = (change: () => ReturnType<typeof marathon.accept>, options = {}) =>
     runDeployment(context, destination, { title: 'web', apps: ['/web'], change }, { ...limits, ...options });
@@ -197,7 +197,7 @@ describe('the rollback of a deployment', () => {
   const restored = 'What ran before runs again. Correct the app, then deploy it again.';
 
   async function prepare(earlier: Workloads, now: Workloads) {
-    const before = await fetchDeployedDefinitions(setUp(earlier).client);
+    const before = await readStateBefore(setUp(earlier).client);
     const marathon = setUp(now);
     marathon.client.cancelDeployment = notFound;
     const run = (apps: string[], timeoutMs = 50_000) => {
@@ -210,11 +210,33 @@ describe('the rollback of a deployment', () => {
   const [oldApp, newApp] = [healthyApp('/web', { cmd: 'old' }), healthyApp('/web', { cmd: 'new' })];
   const [oldPod, newPod] = [idlePod('/pod', [{}], { user: 'old' }), idlePod('/pod', [{}], { user: 'new' })];
 
-  it('only cancels it while Marathon still runs it', async () => {
+  it('sends the earlier definition instead of cancelling it', async () => {
     const { client, accept, changes, run } = await prepare({ apps: [oldApp] }, { apps: [newApp] });
     client.cancelDeployment = () => accept(['/web']);
     expect(await run(['/web'])).toMatchObject({ code: 'ROLLED_BACK', hint: restored });
+    expect(changes).toEqual(['putApps /web']);
+  });
+
+  it('cancels it if it has only added apps', async () => {
+    const { client, accept, changes, run } = await prepare({}, { apps: [newApp] });
+    client.cancelDeployment = () => accept(['/web']);
+    expect(await run(['/web'])).toMatchObject({ code: 'ROLLED_BACK' });
     expect(changes).toEqual([]);
+  });
+
+  it('sends nothing if the upgrade to the only earlier version was unfinished', async () => {
+    const upgrade = { affectedApps: ['/web'], currentActions: [{ action: 'RestartApplication', app: '/web' }] };
+    const { client, changes, run } = await prepare({ apps: [oldApp], deployments: [upgrade] }, { apps: [newApp] });
+    Object.assign(client, { versions: async () => ['2'], version: async () => oldApp });
+    const hint = expect.stringContaining("/web isn't rolled back, since none of its earlier versions has worked.");
+    expect(await run(['/web'])).toMatchObject({ code: 'DEPLOYMENT_FAILED', hint });
+    expect(changes).toEqual([]);
+  });
+
+  it('leaves its own deployment to the next command if that runs out of time', async () => {
+    const { run, ownDeployments } = await prepare({ apps: [oldApp] }, { apps: [{ ...newApp, tasksRunning: 0 }] });
+    await run(['/web'], 0);
+    expect(ownDeployments.leave).toHaveBeenCalledWith('d1');
   });
 
   it('removes new apps first, and then restores the others, if Marathon has finished it', async () => {
@@ -258,7 +280,8 @@ describe('a group that removes an app with data', () => {
     };
     client.group = async () => ({ id: '/shop', apps: [db] }) as never;
     client.putGroup = () => changeTo([healthyApp('/shop/web', crashed(127))]);
-    client.cancelDeployment = () => changeTo([db]);
+    client.removeApp = () => changeTo([]);
+    client.putApps = () => changeTo([db]);
     const run = (rollback: boolean) =>
       deployDefinitions(context, destination, { definitions: [group] }, { ...limits, rollback });
     return { ...marathon, changeTo, run };
@@ -277,7 +300,7 @@ describe('a group that removes an app with data', () => {
     ["doesn't name the data again without a rollback", false, undefined, 'DEPLOYMENT_FAILED', false],
   ] as const)('%s', async (_, rollback, rollbackEnd, code, namesLoss) => {
     const { client, changeTo, run } = prepare();
-    client.cancelDeployment = () => changeTo([db], rollbackEnd);
+    client.putApps = () => changeTo([db], rollbackEnd);
     const error = (await run(rollback).catch((thrown: unknown) => thrown)) as DevclusterError;
     expect([error.code, error.message.includes('\n/shop/db has lost its data.')]).toEqual([code, namesLoss]);
   });

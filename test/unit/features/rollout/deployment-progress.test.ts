@@ -6,8 +6,8 @@ import { describeEvent, isAbout } from '../../../../src/features/rollout/event-t
 import { followDeployment } from '../../../../src/features/rollout/internal/events.ts';
 import { createInstanceProgress } from '../../../../src/features/rollout/internal/instance-progress.ts';
 import { createTaskFinder, findTask } from '../../../../src/features/tasks/app-tasks.ts';
-import { appHistory, findVersion } from '../../../../src/features/versions/history.ts';
-import { buildMarathonClient } from '../../../support/builders.ts';
+import { appHistory, findNamedVersion, findPreviousVersion } from '../../../../src/features/versions/history.ts';
+import { buildAppInfo, buildMarathonClient } from '../../../support/builders.ts';
 
 const uuid = (n: number) => `0000000${n}-1111-2222-3333-444444444444`;
 const taskId = (n: number) => `shop_web.instance-${uuid(n)}._app.1`;
@@ -235,15 +235,16 @@ describe("an app's history", () => {
   });
 
   it('finds a version to restore by version, by commit, or as the previous one', async () => {
-    expect((await findVersion(marathon, '/a', undefined)).version).toBe(versions[2]?.version);
-    expect((await findVersion(marathon, '/a', versions[0]!.version)).version).toBe(versions[0]?.version);
-    expect((await findVersion(marathon, '/a', 'c0ffee2')).version).toBe(versions[1]?.version);
-    await expect(findVersion(marathon, '/a', 'dead')).rejects.toMatchObject({ kind: 'notFound' });
+    const findPrevious = async () => findPreviousVersion(marathon, await marathon.app('/a'));
+    expect((await findPrevious()).restored).toEqual(versions[2]);
+    expect((await findNamedVersion(marathon, '/a', versions[0]!.version)).restored).toEqual(versions[0]);
+    expect((await findNamedVersion(marathon, '/a', 'c0ffee2')).restored).toEqual(versions[1]);
+    await expect(findNamedVersion(marathon, '/a', 'dead')).rejects.toMatchObject({ kind: 'notFound' });
   });
 
-  it('searches back from the current version, even if a later one was cancelled', async () => {
-    const cancelled = buildMarathonClient({ ...marathon, app: async () => versions[1] });
-    expect((await findVersion(cancelled, '/a', undefined)).version).toBe(versions[0]?.version);
+  it('searches back from the current version, even if a later one was refused', async () => {
+    const { restored } = await findPreviousVersion(marathon, buildAppInfo(versions[1]!));
+    expect(restored.version).toBe(versions[0]?.version);
   });
 });
 

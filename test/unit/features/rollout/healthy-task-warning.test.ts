@@ -55,16 +55,25 @@ function createScenario(scenario: Scenario = {}) {
     apps: async () => [app],
     appsWithTasks: async () => [app],
     pods: async () => [],
-    version: async () => earlier,
-    info: async () => ({ version: '1.11.24' }),
+    workloads: async () => [app],
+    versions: async () => [v1, v2],
+    version: async (_id: string, version: string) => (version === v2 ? app : earlier),
+    activity: async () => undefined,
+    info: async () => ({ version: '1.11.24', buildref: 'embedded' }),
     queue: async () => [{ app, count: queued }],
     deployments: async () => [{ id: 'failed', affectedApps: ['/shop'], currentActions }],
     restartApp: accept,
     cancelDeployment: accept,
     ...client,
   } as unknown as MarathonClient;
-  const ownDeployments = { begin() {}, leave() {}, end() {} };
-  const destination = { marathon, cluster, ownDeployments, appsAtRisk: new Set() } as unknown as Destination;
+  const ownDeployments = { begin() {}, leave() {}, end() {}, readScheduledIds: () => ({}) };
+  const destination = {
+    marathon,
+    cluster,
+    ownDeployments,
+    appsAtRisk: new Set(),
+    scheduledIds: new Map(),
+  } as unknown as Destination;
   const progress = { ...noProgress, warn: (text: string) => void log.push(text) };
   const context = { env: {}, cwd: '/', progress, signal: new AbortController().signal };
   const check = { progress, destination };
@@ -130,6 +139,23 @@ describe('replacing an unfinished upgrade', () => {
     expect(await warnOf(restart)).toEqual([]);
   });
 
+  it('is silent if an earlier command has left those ids', async () => {
+    const { destination, warnOf } = createScenario();
+    destination.ownDeployments.readScheduledIds = (id) => (id === 'failed' ? { '/shop': ['shop.instance-1'] } : {});
+    expect(await warnOf(restart)).toEqual([]);
+  });
+
+  it.each([
+    ['1.10.26', 1, []],
+    ['1.9.109', 0, []],
+    ['1.9.109', 1, [expect.stringContaining('Marathon 1.9 stops the extra instances without regard to their health')]],
+    ['1.8.222', 0, [expect.stringContaining("doesn't know which tasks Marathon 1.8 stops first")]],
+    ['1.12.0', 0, [expect.stringContaining("doesn't know which tasks Marathon 1.12 stops first")]],
+  ])('judges a MESOS_HTTP check on Marathon %s, with %i waiting instances', async (version, queued, expected) => {
+    const client = { info: async () => ({ version }) };
+    expect(await createScenario({ old: mesosHttp, queued, client }).warnOf(restart)).toEqual(expected);
+  });
+
   it('names an app only once', async () => {
     const { warnOf } = createScenario();
     await warnOf(restart);
@@ -165,13 +191,16 @@ describe('replacing an unfinished upgrade', () => {
 
 describe('scaling an app with a MESOS_HTTP check', () => {
   const scaleDown: ChangeRequest = { kind: 'patchApp', id: '/shop', fields: { instances: 1 } };
-  const restores = new Map([['/shop', { id: '/shop', instances: 1 }]]);
-  const undo = { kind: 'cancelDeployment', id: 'failed', apps: ['/shop'], restores } as unknown as ChangeRequest;
 
   it.each<[string, ChangeRequest, object[], boolean]>([
     ['during a failed upgrade', scaleDown, [task(v1, true), task(v1, true)], true],
     ['while an instance waits', scaleDown, [task(v2, true)], true],
-    ['by undoing a scaling that has found no room', undo, [task(v2, true)], true],
+    [
+      'by undoing a scaling that has found no room',
+      { kind: 'putApps', apps: [{ id: '/shop', cmd: 'crash', instances: 1, ...mesosHttp }] },
+      [task(v2, true)],
+      true,
+    ],
     ['while all instances run', scaleDown, [task(v2, true), task(v2, true)], false],
     ['while none runs', scaleDown, [], false],
   ])('knows whether it may stop healthy tasks %s', async (_, change, tasks, isWarned) => {
@@ -206,15 +235,19 @@ describe('an upgrade that may be rolled back', () => {
     const { context, destination, earlier, log, marathon } = createScenario({ old });
     const restored = createScriptedMarathon({ apps: [healthyApp('/shop')] });
     const { events, appsWithTasks, queue } = restored.client;
-    const cancelDeployment = () => {
+    const putApps = () => {
       log.push('sent');
       Object.assign(marathon, { appsWithTasks, queue, deployments: async () => [] });
       return restored.accept(['/shop']);
     };
-    Object.assign(marathon, { events, cancelDeployment });
+    Object.assign(marathon, { events, putApps });
     const details = { deployment: 'failed', apps: ['/shop'] };
     const failure = new DevclusterError('deployment', 'DEPLOYMENT_FAILED', 'It fails', { details });
-    const options = { before: new Map([['/shop', earlier]]), timeoutMs: Number.POSITIVE_INFINITY, stayUpMs: 0 };
+    const options = {
+      before: { definitions: new Map([['/shop', earlier]]), unfinishedIds: [] },
+      timeoutMs: Number.POSITIVE_INFINITY,
+      stayUpMs: 0,
+    };
     expect((await rollBack(context, destination, failure as never, options)).hint).toMatch(hint);
     expect(log).toEqual(expected);
   });
@@ -228,6 +261,25 @@ describe('the warning', () => {
     await runDeployment(context, destination, deployment, { timeoutSeconds: 3600, wait: false, force: true });
     expect(log).toEqual([warning, 'sent']);
   });
+
+  it.each([
+    [http, [warning], 'UPGRADE_NOT_REPLACED'],
+    [mesosHttp, ['sent'], undefined],
+  ])(
+    'becomes a refusal without --force if instances that wait for room would cost tasks with %j',
+    async (old, expected, code) => {
+      const { context, destination, log } = createScenario({ old, tasks: [task(v1, true), task(v1, true)] });
+      destination.ownDeployments.isAbandoned = () => true;
+      const running = runDeployment(context, destination, deployment, { timeoutSeconds: 3600, wait: false });
+      expect([
+        await running.then(
+          () => undefined,
+          (error: DevclusterError) => error.code,
+        ),
+        log,
+      ]).toEqual([code, expected]);
+    },
+  );
 
   it.each<[string, (client: MarathonClient) => Promise<unknown>, unknown[]]>([
     ['precedes a restart', (client) => client.restartApp('/shop', { force: true }), [warning, 'sent']],
@@ -295,6 +347,18 @@ describe('a request for an app with a failed upgrade', () => {
     expect(log).toEqual([]);
   });
 
+  it.each(['1.9.109', '1.10.17'])('wipes them on Marathon %s', async (version) => {
+    const { client, log } = createUpgrade({ client: { info: async () => ({ version }) } });
+    await client.putApp(fix, force);
+    expect(log).toEqual([wiped, 'sent']);
+  });
+
+  it("leaves a restart's tasks alone at a cancellation", async () => {
+    const { client, log } = createUpgrade({ current: { ...http, cmd: 'serve' } });
+    await client.cancelDeployment('failed');
+    expect(log).toEqual(['sent']);
+  });
+
   it('wipes them if it cancels their deployment for another app', async () => {
     const deployments = async () => [{ id: 'failed', affectedApps: ['/shop', '/other'], currentActions }];
     const { client, marathon, log } = createUpgrade({ client: { deployments } });
@@ -325,7 +389,7 @@ describe('a request for an app with a failed upgrade', () => {
   ])('wipes nothing if %s', async (_, scenario) => {
     const { client, log } = createUpgrade(scenario);
     await client.restartApp('/shop', force);
-    expect(log).toEqual(['sent']);
+    expect(log.filter((line) => !line.includes('may stop'))).toEqual(['sent']);
   });
 
   it.each(['wipeTasks', 'version'])('sends nothing more if %s fails, and says what runs', async (name) => {

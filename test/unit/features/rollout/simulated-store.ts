@@ -31,7 +31,6 @@ const [oldWeb, web, db] = [createApp(webId, 'old'), createApp(webId, 'new'), cre
 const pod = { id: podId, containers: [{ name: 'c', resources: { cpus: 1, mem: 32 } }] };
 const scaledPod = { ...pod, scaling: { kind: 'fixed', instances: 2 } };
 const added = createApp('/added', 'new');
-const restores = new Map([[webId, web as never]]);
 
 export const changes = {
   creation: [{ kind: 'putApp', app: added }, { [added.id]: added }],
@@ -50,8 +49,8 @@ export const changes = {
   'restart of a pod': [{ kind: 'putPod', pod }, { [podId]: pod }],
   restore: [{ kind: 'restoreVersion', id: webId, version: 'earlier' }, { [webId]: web }],
   cancellation: [
-    { kind: 'cancelDeployment', id: 'failed', apps: [webId, dbId], restores },
-    { [webId]: web, [dbId]: undefined },
+    { kind: 'cancelDeployment', id: 'failed', apps: [webId, dbId] },
+    { [webId]: undefined, [dbId]: undefined },
   ],
   removal: [{ kind: 'removeApp', id: webId }, { [webId]: undefined }],
   'removal of a pod': [{ kind: 'removePod', id: podId }, { [podId]: undefined }],

@@ -19,7 +19,6 @@ import { submitWhenUnlocked } from '../../../../src/features/rollout/submit-when
 import { trackOwnDeployments } from '../../../../src/features/targets/own-deployments.ts';
 import { withHint } from '../../../../src/fixture/hints.ts';
 import { buildDestination, buildMarathonClient } from '../../../support/builders.ts';
-import { createApp } from '../fake-data-cluster.ts';
 import { emptyState } from '../scripted-marathon.ts';
 
 const result = { version: '2026-01-01T00:00:00.000Z', deploymentId: 'new' };
@@ -157,55 +156,5 @@ describe('a change whose Marathon fails before it responds', () => {
       code: 'SERVICE_UNREACHABLE',
       details: expect.not.objectContaining({ unanswered: true }),
     });
-  });
-});
-
-describe('an abandoned stop of an app with a volume', () => {
-  const start = { kind: 'patchApp', id: '/db', fields: { instances: 1 } } as const;
-
-  /** The task ends after it has been listed this often. `states` gets its state at each forced change. */
-  function createDestination(engine: string, listings: number) {
-    const app = createApp('/db');
-    const states: string[] = [];
-    let remaining = listings;
-    const readState = () => (remaining < 0 ? 'TASK_KILLED' : 'TASK_RUNNING');
-    const send = (options: ChangeOptions) => {
-      if (options.force) states.push(readState());
-      return lockedChange(options);
-    };
-    const marathon = {
-      ...emptyState,
-      info: async () => ({ version: '1.11.24' }),
-      deployments: async () => [{ id: 'old', affectedApps: ['/db'] }],
-      pods: async () => [],
-      async appsWithTasks() {
-        remaining--;
-        return [{ ...app, tasks: app.tasks.map((task) => ({ ...task, state: readState() })) }];
-      },
-      patchApp: (_id: string, _fields: object, options: ChangeOptions = {}) => send(options),
-      removeApp: (_id: string, options: ChangeOptions = {}) => send(options),
-    };
-    const cluster = { plan: { nodes: [{ units: [{ services: [{ component: 'marathon', engine }] }] }] } };
-    const destination = buildDestination({ marathon, cluster, ownDeployments: { isAbandoned: () => true } });
-    return { destination, states };
-  }
-
-  it.each([
-    ['a start on the upstream Marathon', 'TASK_KILLED', 'mesos', start],
-    ['a start on the embedded Marathon', 'TASK_RUNNING', 'embedded', start],
-    ['a removal', 'TASK_RUNNING', 'mesos', { kind: 'removeApp', id: '/db' }],
-  ] as const)('is cancelled by %s when the task is %s', async (_, state, engine, change) => {
-    const { destination, states } = createDestination(engine, 2);
-    await submitWhenUnlocked(destination, change);
-    expect(states).toEqual([state]);
-  });
-
-  it("refuses a start on the upstream Marathon if the task doesn't end in time", async () => {
-    const { destination, states } = createDestination('mesos', Infinity);
-    await expect(submitWhenUnlocked(destination, start, false, { deadline: performance.now() })).rejects.toMatchObject({
-      code: 'MARATHON_CONFLICT',
-      message: expect.stringContaining('/db is still stopping'),
-    });
-    expect(states).toEqual([]);
   });
 });

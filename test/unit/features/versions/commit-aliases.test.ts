@@ -1,7 +1,7 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { appHistory, findVersion, type VersionReader } from '../../../../src/features/versions/history.ts';
+import { appHistory, findNamedVersion, type VersionReader } from '../../../../src/features/versions/history.ts';
 import { readAliases, recordAliases, recordCopy } from '../../../../src/features/versions/stored-aliases.ts';
 import { planAgainst } from '../planner/plan-against.ts';
 import { createRecordingContext } from '../recorded-progress.ts';
@@ -37,8 +37,8 @@ async function createApp() {
       if (change !== 'none') store(definition!);
     },
     async rollBack(commit: string) {
-      const { version } = await findVersion(marathon, '/web', commit, await listAliases());
-      await copy(await marathon.version('/web', version));
+      const { restored } = await findNamedVersion(marathon, '/web', commit, await listAliases());
+      await copy(restored);
       return versions[0]!.instances;
     },
     listCommits: async (limit = 10) =>

@@ -94,12 +94,6 @@ const putGroup = (lists: object): ChangeRequest => ({
   kind: 'putGroup',
   group: { id: '/shop', groups: [{ id: 'data', ...lists }] },
 });
-const cancel = (...restored: object[]): ChangeRequest => ({
-  kind: 'cancelDeployment',
-  id: 'deployment',
-  apps: [id],
-  restores: new Map(restored.map((each) => [id, each as AppInfo])),
-});
 const stopsOf = {
   'no instance': [],
   'one instance': [{ id, keptInstances: 1, isRolling: false }],
@@ -119,8 +113,8 @@ it.each<[string, keyof typeof stopsOf, ChangeRequest, object?]>([
   ['stop', 'all at once', edit(definition, { instances: 0 })],
   ['restart', 'each in turn', edit(definition, 'restart')],
   ['rollback', 'each in turn', { kind: 'restoreVersion', id, version }],
-  ['--rollback of a change', 'each in turn', cancel(changed)],
-  ['--rollback of a creation', 'all at once', cancel()],
+  ['--rollback of a change', 'each in turn', { kind: 'putApps', apps: [changed] }],
+  ['--rollback of a creation', 'all at once', { kind: 'cancelDeployment', id: 'failed', apps: [id] }],
   ['remove', 'all at once', { kind: 'removeApp', id }],
   ['remove of a group', 'all at once', { kind: 'removeGroup', id: '/shop' }],
   ["a source's save", 'each in turn', { kind: 'putApp', app: forceNewTasks(definition, new Date()) }],
