@@ -17,6 +17,8 @@ export interface NodeCapacity {
   host?: string | undefined;
   total: Amounts;
   free: Amounts;
+  /** What any role can get at the least. It is absent for an agent that makes no offers. */
+  unreservedFree?: Amounts | undefined;
   /** The port ranges that the node offers to tasks, such as `31000-32000`. */
   ports?: string | undefined;
 }
@@ -29,6 +31,8 @@ type Resources = Amounts & { ports?: string };
 /** An agent as a master lists it in `/state` and `/slaves`. */
 interface ListedAgent {
   hostname?: string;
+  active?: boolean;
+  deactivated?: boolean;
   resources?: Resources;
   used_resources?: Amounts;
   unreserved_resources?: Resources;
@@ -38,11 +42,16 @@ interface ListedAgent {
 export function listNodeCapacities(agents: readonly ListedAgent[]): NodeCapacity[] {
   return agents.map((agent) => {
     const { hostname: host, resources: total = {}, used_resources: used = {} } = agent;
+    const subtractUsed = (amounts: Amounts) =>
+      Object.fromEntries(names.map((name) => [name, (amounts[name] ?? 0) - (used[name] ?? 0)]));
+    const makesOffers = agent.active !== false && !agent.deactivated;
     return {
       host,
       total: isListedTwice(agent) ? { ...total, ...halve(total) } : total,
       ports: total.ports?.replace(/[[\]]/g, ''),
-      free: Object.fromEntries(names.map((name) => [name, (total[name] ?? 0) - (used[name] ?? 0)])),
+      free: subtractUsed(total),
+      // The master doesn't say which of the used resources are reserved, so all of them count as unreserved.
+      unreservedFree: makesOffers && agent.unreserved_resources ? subtractUsed(agent.unreserved_resources) : undefined,
     };
   });
 }

@@ -234,8 +234,20 @@ function findCheckedHostPort({ container }: AppInfo, task: Task, check: AppHealt
   return container?.portMappings ? undefined : check.port;
 }
 
+type QueuedOffers = Pick<QueueItem, 'processedOffersSummary' | 'since'>;
+
+/**
+ * Whether all offers were declined before the queued instances began to wait. The upstream Marathon keeps each agent's
+ * last declined offer as long as the app has instances, even if it was declined for an earlier, larger version, and later
+ * offers were used. Source: core/launchqueue/impl/OfferMatchStatistics.scala of Marathon.
+ */
+function hasOnlyEarlierDeclines({ processedOffersSummary, since }: QueuedOffers): boolean {
+  return Date.parse(processedOffersSummary?.lastUnusedOfferAt ?? '') < Date.parse(since);
+}
+
 /** Returns why Marathon declined the last offers, if an instance is waiting for a suitable one. */
-export function findDeclinedOffers(queued: Pick<QueueItem, 'processedOffersSummary'> | undefined): Cause | undefined {
+export function findDeclinedOffers(queued: QueuedOffers | undefined): Cause | undefined {
+  if (queued && hasOnlyEarlierDeclines(queued)) return undefined;
   const { rejectSummaryLastOffers: steps = [], unusedOffersCount = 0 } = queued?.processedOffersSummary ?? {};
   const reasons = steps.filter(({ declined }) => declined > 0);
   const last = steps.at(-1);
@@ -251,7 +263,7 @@ export function findDeclinedOffers(queued: Pick<QueueItem, 'processedOffersSumma
 export function findUnreachableNode(
   workload: Workload,
   isServed: boolean,
-  queued: Pick<QueueItem, 'processedOffersSummary'> | undefined,
+  queued: QueuedOffers | undefined,
 ): Cause | undefined {
   const { reasons = [] } = { ...findDeclinedOffers(queued) } as { reasons?: readonly DeclinedOfferStep[] };
   const isReservationMissing = reasons.some(({ reason }) => reason === 'NoCorrespondingReservationFound');

@@ -5,12 +5,20 @@ import type { AppInfo } from '#protocols/marathon/types';
 import { definitionOf, isPodStatus, listInstances, type Workload } from '#protocols/marathon/workload';
 import { maskMessages } from '#support/secrets/message-fields';
 import { type BlockedName, describeBlockedLookup, selectBlockedLookups } from './blocked.ts';
-import { type Demand, demandOfPod, describePortShortage, describeResourceShortage, fixedPorts } from './capacity.ts';
+import {
+  type Demand,
+  demandOfPod,
+  describePortShortage,
+  describeResourceShortage,
+  fixedPorts,
+  type NodeCapacity,
+} from './capacity.ts';
 import { type Cause, findAppCause, type MarathonResponses, type StartingCause, type UnreachableNode } from './cause.ts';
 import { classifyCheckResponse, withCheckFailure } from './check-failure.ts';
 import { type AbsentNodes, type Evidence, gather } from './evidence.ts';
 import { fetchEndOutput } from './internal/failure-output.ts';
 import { findPodCause } from './internal/pod-cause.ts';
+import { isShortageRefuted } from './internal/refuted-shortage.ts';
 import { diagnoseLostNode } from './lost-nodes.ts';
 import { listQuotedSecrets, listQuotedTexts } from './masking.ts';
 import type { Observation } from './observation.ts';
@@ -48,19 +56,30 @@ export async function diagnoseApps(
   evidence: Evidence,
   findCauseOfPod = findPodCause,
 ): Promise<Diagnosis[]> {
-  const queued = new Map(responses.queue.flatMap((item) => ('pod' in item ? [[item.pod.id, item] as const] : [])));
   const hasOnlyFirstStarts = ({ tasks = [] }: AppInfo) => tasks.every(({ id }) => startsOf(id) === 1);
   const mayHaveCrashed = !responses.apps.every(hasOnlyFirstStarts) || responses.pods.length > 0;
   const endOf = mayHaveCrashed
     ? await gather(evidence, 'the ends of earlier tasks', () => evidence.mesos.ends())
     : undefined;
   const workloads = [...responses.apps, ...responses.pods];
+  const findCause = (workload: Workload, queue: MarathonResponses['queue']) =>
+    isPodStatus(workload)
+      ? findCauseOfPod(
+          workload,
+          queue.filter((item) => 'pod' in item).find(({ pod }) => pod.id === workload.id),
+          endOf,
+        )
+      : addStalledUpgrade(workload, findAppCause(workload, { ...responses, queue }, endOf), responses);
+  let nodes: Promise<readonly NodeCapacity[]> | undefined;
+  const readNodes = () =>
+    (nodes ??= gather(evidence, "the nodes' resources", evidence.mesos.capacities).then((found) => found ?? []));
   const diagnoses = await Promise.all(
     workloads.map(async (workload) => {
-      const cause = isPodStatus(workload)
-        ? findCauseOfPod(workload, queued.get(workload.id), endOf)
-        : addStalledUpgrade(workload, findAppCause(workload, responses, endOf), responses);
-      return cause && toDiagnosis(workload, await withEvidence(cause, workload, evidence), endOf);
+      const found = findCause(workload, responses.queue);
+      const isRefuted =
+        found?.kind === 'unplaced' && !found.away && isShortageRefuted(workload, found.reasons, await readNodes());
+      const cause = isRefuted ? findCause(workload, responses.queue.map(withoutDeclinedOffers)) : found;
+      return cause && toDiagnosis(workload, await withEvidence(cause, workload, evidence, readNodes), endOf);
     }),
   );
   const findNode = await evidence.local?.createNodeFinder();
@@ -81,6 +100,10 @@ export async function diagnoseApps(
     ),
   );
   return withBlockedLookups(masked, workloads, evidence);
+}
+
+function withoutDeclinedOffers(item: MarathonResponses['queue'][number]): MarathonResponses['queue'][number] {
+  return { ...item, processedOffersSummary: { ...item.processedOffersSummary, rejectSummaryLastOffers: [] } };
 }
 
 /** Adds the blocked names that may be why tasks end, or don't get healthy. */
@@ -115,7 +138,12 @@ async function fetchLastLines(cause: Cause, workload: Workload, evidence: Eviden
   return (task && (await gather(evidence, `the output of ${task.id}`, () => evidence.mesos.lines(task.id)))) ?? [];
 }
 
-async function withEvidence(cause: Cause, workload: Workload, evidence: Evidence): Promise<Cause> {
+async function withEvidence(
+  cause: Cause,
+  workload: Workload,
+  evidence: Evidence,
+  readNodes: () => Promise<readonly NodeCapacity[]>,
+): Promise<Cause> {
   const limit =
     awaitsOffer(cause) && (await gather(evidence, "Marathon's limits", () => evidence.local?.findLimit(workload)));
   if (limit) return { kind: 'unplaced', reasons: [], unsupported: `${limit.problem}; ${limit.remedy}` };
@@ -133,7 +161,9 @@ async function withEvidence(cause: Cause, workload: Workload, evidence: Evidence
     }
     case 'unplaced':
       // `away` is set if the app is bound to an unreachable node.
-      return cause.away ? addNodeState(cause, cause.away, evidence) : addShortage(cause, demandOf(workload), evidence);
+      return cause.away
+        ? addNodeState(cause, cause.away, await readNodes(), evidence)
+        : addShortage(cause, demandOf(workload), await readNodes(), evidence);
     default:
       return cause;
   }
@@ -145,8 +175,12 @@ const awaitsOffer = (cause: Cause): boolean =>
 type UnschedulableCause = Extract<Cause, { kind: 'unplaced' }>;
 
 /** Adds whether any node could ever run the app, and which nodes are down. */
-async function addShortage(cause: UnschedulableCause, demand: Demand, evidence: Evidence): Promise<Cause> {
-  const nodes = (await gather(evidence, "the nodes' resources", evidence.mesos.capacities)) ?? [];
+async function addShortage(
+  cause: UnschedulableCause,
+  demand: Demand,
+  nodes: readonly NodeCapacity[],
+  evidence: Evidence,
+): Promise<Cause> {
   const totals = nodes.map(({ total }) => total);
   const resourceShortage = describeResourceShortage(demand, totals);
   const portShortage = resourceShortage ? undefined : describePortShortage(fixedPorts(demand), nodes);
@@ -164,9 +198,13 @@ async function addShortage(cause: UnschedulableCause, demand: Demand, evidence: 
 }
 
 /** Adds the name and state of the node that the app is bound to. */
-async function addNodeState(cause: UnschedulableCause, boundNode: UnreachableNode, evidence: Evidence): Promise<Cause> {
+async function addNodeState(
+  cause: UnschedulableCause,
+  boundNode: UnreachableNode,
+  nodes: readonly NodeCapacity[],
+  evidence: Evidence,
+): Promise<Cause> {
   const { host, ports } = boundNode;
-  const nodes = (await gather(evidence, "the nodes' resources", evidence.mesos.capacities)) ?? [];
   const node = evidence.nodes?.nodeAt(host, ports);
   // The node's agent is back, and will soon make an offer or report what became of the task.
   if (nodes.some((each) => each.host === host && !describePortShortage(ports, [each])))
