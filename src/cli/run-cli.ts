@@ -7,8 +7,10 @@ import { join } from 'node:path';
 import type { TemplateTag } from '#support/command-lines';
 import { DevclusterError, exitCodes } from '#support/errors';
 import { isOpenPipe } from '#support/files/text-file';
+import { fallBackTo } from '#support/ignored-errors';
 import { packageRoot } from '#support/package/package-root';
 import type { Variables } from '#support/processes/variables';
+import { withTargetWording } from '#support/wording';
 import { configSources } from './cluster/configuration.ts';
 import { commandsWithoutKeyWarning, warnOfUnknownKeys } from './cluster/unknown-keys.ts';
 import { commands } from './commands.ts';
@@ -177,8 +179,11 @@ async function runCommand(io: CliIo, request: CommandRequest, context: CommandCo
   if (wouldStartTasks(request)) await (await import('./cluster/isolation-guard.ts')).assertMayStartTasks(context);
   const module = await loadCommand(command.name);
   io.setFollowing?.(options.follow === true || options.watch === true || command.name === 'events');
+  const run = async () => (await module.run(await withAppIds(context, command))) ?? exitCodes.ok;
+  // The command itself reports a list of targets that can't be read.
+  const actsOnTarget = 'findTarget' in context && (await context.targetChoice.isInEffect().catch(fallBackTo(false)));
   try {
-    return (await module.run(await withAppIds(context, command))) ?? exitCodes.ok;
+    return await (actsOnTarget ? withTargetWording(run) : run());
   } finally {
     if (context.signal.aborted) await Promise.allSettled(context.pendingCleanups ?? []);
     await Promise.all(context.deferredCleanups ?? []);

@@ -5,7 +5,14 @@ import { suggestRoleEdit } from '#protocols/marathon/definition/role-hint';
 import type { ErrorBody } from '#protocols/marathon/types';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
-import { chooseDeployWording, chooseWording, describeNextAttempt, nameSettings } from '#support/wording';
+import {
+  adviseFillingIn,
+  chooseDeployWording,
+  chooseDestinationWording,
+  chooseWording,
+  describeNextAttempt,
+  nameSettings,
+} from '#support/wording';
 
 /**
  * Converts an error response of Marathon, with all its details.
@@ -82,13 +89,19 @@ export function chooseRejectionHint(message: string, path: string, hasPlaceholde
   if (/change the role for existing reservations/.test(message))
     return `Keep its role, or accept that with ${chooseWording({ cli: adaptCommands('`devcluster deploy --force`'), library: "putApp's option `force`" })}.`;
   if (/acceptedResourceRoles can only contain/.test(message))
-    return adaptCommands(
-      'For slave_public on a local cluster, add `platform: dcos` to devcluster.yml and run `devcluster up`. Otherwise an app may only accept "*" and its own `role`.',
-    );
+    return chooseDestinationWording({
+      cluster: adaptCommands(
+        'For slave_public on a local cluster, add `platform: dcos` to devcluster.yml and run `devcluster up`. Otherwise an app may only accept "*" and its own `role`.',
+      ),
+      target: 'An app may only accept "*" and its own `role`, so correct `acceptedResourceRoles`.',
+    });
   if (/got \*, expected one of: \[slave_public/.test(message))
     return `This Marathon has the role slave_public, as on DC/OS. ${chooseDeployWording({ deploy: 'Deploy the app again, from a', save: 'Save the' })} definition without \`role\`.`;
   if (hasPlaceholder)
-    return `Give the placeholder a value under \`variables\` in ${nameSettings()}, or write "{{env.NAME}}" for a variable of your shell.`;
+    return chooseDestinationWording({
+      cluster: `Give the placeholder a value under \`variables\` in ${nameSettings()}, or write "{{env.NAME}}" for a variable of your shell.`,
+      target: adviseFillingIn(),
+    });
   return 'Correct the definition; the paths name the fields at fault.';
 }
 

@@ -37,6 +37,32 @@ export function describeNextAttempt(deploy: string): string {
   return chooseDeployWording({ deploy, save: "save one of the app's files" });
 }
 
+/** Whether the command acts on a target. It holds for the whole process, like the command adapter. */
+let actsOnTarget = false;
+
+/** Runs a command that acts on a target, during which hints leave out the settings of the user's own cluster. */
+export async function withTargetWording<T>(command: () => Promise<T>): Promise<T> {
+  actsOnTarget = true;
+  try {
+    return await command();
+  } finally {
+    actsOnTarget = false;
+  }
+}
+
+/**
+ * Chooses the advice for the command's destination. A target never gets `patches`, `variables`, `apps`, `build` or the
+ * cluster's settings, so every text that names one of them and can appear for a target needs this choice.
+ */
+export function chooseDestinationWording(texts: { cluster: string; target: string }): string {
+  return actsOnTarget ? texts.target : texts.cluster;
+}
+
+/** Says how a placeholder gets its value where `variables` don't apply. */
+export function adviseFillingIn(name = 'NAME'): string {
+  return `Write "{{env.${name}}}" for a variable of your shell, or fill in the file with your deployment script, and use its output.`;
+}
+
 /** Formats how the user selects a runtime: as `--runtime docker`, or as `runtime: 'docker'`. */
 export function formatRuntimeOption(runtime: string): string {
   return chooseWording({ cli: `--runtime ${runtime}`, library: `\`runtime: '${runtime}'\`` });

@@ -9,7 +9,7 @@ import { findJsonSyntaxError, type JsonSyntaxError } from '#support/text/json-sy
 import { listStrings } from '#support/values/list-strings';
 import type { Json } from '#support/values/map-strings';
 import { valueAt } from '#support/values/value-at';
-import { chooseDeployWording, nameSettings } from '#support/wording';
+import { chooseDeployWording, chooseDestinationWording, nameSettings } from '#support/wording';
 import { readYamlDocuments } from '../../config/yaml.ts';
 import { type Definitions, isGroup } from './definition.ts';
 import { FileError } from './file-error.ts';
@@ -144,7 +144,11 @@ function hintOnBareWord({ path, text, isYaml }: DefinitionText, { line, column }
   const rest = (text.split('\n', line).at(-1) ?? '').slice(column - 1);
   const word = /^(?:_*[A-Z][A-Z\d]|[A-Za-z]+[_A-Z])\w+(?=\s*(?:[,}\]]|$))/.exec(rest)?.[0];
   if (isYaml || !word) return undefined;
-  return `If ${word} is text, put it in quotes. If a script replaces it, add a command under \`apps\` in ${nameSettings()}: \`- command: sed s/${word}/VALUE/g ${formatShellLine([path])}\`.`;
+  const remedy = chooseDestinationWording({
+    cluster: `add a command under \`apps\` in ${nameSettings()}: \`- command: sed s/${word}/VALUE/g ${formatShellLine([path])}\``,
+    target: 'run that script first, and use its output',
+  });
+  return `If ${word} is text, put it in quotes. If a script replaces it, ${remedy}.`;
 }
 
 /** Matches the statements, filters and calls of Jinja, Go, Mustache and ERB. */
@@ -177,7 +181,10 @@ function explainTemplateFault(
   if (!templateLogic.test(lineText)) return undefined;
   return {
     what: `${lineText.includes('{%') ? '{% … %}' : 'this expression'} is for another program; devcluster only fills in variables`,
-    hint: `Under \`apps\` in ${nameSettings()}, add a command that prints the definitions: \`- command: ./render.sh\`.`,
+    hint: chooseDestinationWording({
+      cluster: `Under \`apps\` in ${nameSettings()}, add a command that prints the definitions: \`- command: ./render.sh\`.`,
+      target: 'Render the file with that program first, and use its output.',
+    }),
   };
 }
 

@@ -5,7 +5,7 @@ import { findClosestWord } from '#support/text/closest-word';
 import { isObject } from '#support/values/is-object';
 import { type Json, mapStrings } from '#support/values/map-strings';
 import { valueAt } from '#support/values/value-at';
-import { nameSettings } from '#support/wording';
+import { chooseDestinationWording, nameSettings } from '#support/wording';
 
 /**
  * Renders the Handlebars expressions in every key and string value of a parsed document. Because the document is
@@ -133,5 +133,9 @@ function hintFor(
   const suggestion = closestName === undefined ? variable : lastParts.get(closestName);
   const guess = suggestion ? `Did you mean {{${suggestion}}}?` : `Known values: ${suggestedNames.join(', ')}.`;
   if (mapName) return `${suggestion ? `${guess} Otherwise set` : 'Set'} the variable in this shell.`;
-  return `${guess} \`variables\` in ${nameSettings()} adds others. If it is for another program, put a backslash before it, in JSON two.`;
+  const otherValues = chooseDestinationWording({
+    cluster: `\`variables\` in ${nameSettings()} adds others.`,
+    target: 'Fill in others with your deployment script first.',
+  });
+  return `${guess} ${otherValues} If it is for another program, put a backslash before it, in JSON two.`;
 }

@@ -8,6 +8,7 @@ import {
   stallsUpgrade,
 } from '#protocols/marathon/upgrade-stall';
 import { fallBackTo } from '#support/ignored-errors';
+import { chooseDestinationWording } from '#support/wording';
 import type { MarathonClient } from '../../clients/marathon.ts';
 import { describeMesosCheck, formatForcedRestart, formatScaleCommand } from '../diagnosis/upgrade-advice.ts';
 import { createFinding } from './findings.ts';
@@ -26,7 +27,11 @@ export function checkStallingDefinition(workload: ParsedDefinition): Finding[] {
   const problem =
     'the upstream Marathon 1.11 never finishes an upgrade or restart of this app, since Mesos runs none of its health checks and no extra instance may start';
   const strategy = acceptsOverCapacity(workload) ? 'set `upgradeStrategy.maximumOverCapacity` to 1, or ' : '';
-  const remedy = `In its definition, or the patch that overrides it, ${strategy}${describeMesosCheck(app)}. If it already runs on that Marathon, scale it to 0 before you deploy another check, which keeps its data.`;
+  const location = chooseDestinationWording({
+    cluster: 'its definition, or the patch that overrides it',
+    target: 'its definition',
+  });
+  const remedy = `In ${location}, ${strategy}${describeMesosCheck(app)}. If it already runs on that Marathon, scale it to 0 before you deploy another check, which keeps its data.`;
   const failsUpstream = !mayStallByPatch(workload);
   return [createFinding(workload, { kind: 'upgrade', field: 'healthChecks', problem, remedy, failsUpstream })];
 }

@@ -7,7 +7,7 @@ import type { Variables } from '#support/processes/variables';
 import { maskSecrets } from '#support/secrets/mask';
 import { quoteBuildLog } from '#support/text/error-line';
 import { repositoryOf } from '#support/text/image-name';
-import { chooseWording, nameSettings } from '#support/wording';
+import { chooseDestinationWording, chooseWording, nameSettings } from '#support/wording';
 import { classifyDockerFault, describeDockerRemedy } from '../docker-faults.ts';
 import { type ImageSource, imageLabels } from '../image.ts';
 import { fetchEngineLabel } from '../inspect-image.ts';
@@ -101,7 +101,11 @@ async function createBuildError(name: string, source: ImageSource, lines: string
   const remedy = last.some((line) => sourceMissing.test(line))
     ? await explainMissingSource(source, last).catch(fallBackTo(undefined))
     : findBuildFaultRemedy(last);
-  const hint = `Correct ${dockerfile} or the files that it uses; nothing that needs the image was deployed. ${verbose} shows the build's whole output. The build context is ${folder}; \`build\` in ${nameSettings()} can set another one.`;
+  const otherContext = chooseDestinationWording({
+    cluster: `; \`build\` in ${nameSettings()} can set another one`,
+    target: '',
+  });
+  const hint = `Correct ${dockerfile} or the files that it uses; nothing that needs the image was deployed. ${verbose} shows the build's whole output. The build context is ${folder}${otherContext}.`;
   return new DevclusterError(
     'deployment',
     'IMAGE_BUILD_FAILED',

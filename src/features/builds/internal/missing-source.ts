@@ -2,7 +2,7 @@
 // yet, and of a file that .dockerignore excludes.
 import { existsSync } from 'node:fs';
 import { basename, join, posix } from 'node:path';
-import { nameSettings } from '#support/wording';
+import { chooseDestinationWording, nameSettings } from '#support/wording';
 import { gitIn } from '../../checkout/run-git.ts';
 import { readText } from '../build-inputs.ts';
 import type { ImageSource } from '../image.ts';
@@ -46,11 +46,18 @@ export async function explainMissingSource(source: ImageSource, lines: readonly 
 
 async function explainAbsence({ folder, dockerfile, before }: ImageSource, pattern: string): Promise<string> {
   const absence = `The build context is ${folder}, which has no ${pattern}.`;
-  if (!(await isIgnoredByGit(folder, pattern)))
-    return `${absence} Correct that path in ${dockerfile}, or set another \`context\` under \`build\` in ${nameSettings()}.`;
+  const otherContext = chooseDestinationWording({
+    cluster: `, or set another \`context\` under \`build\` in ${nameSettings()}`,
+    target: '',
+  });
+  if (!(await isIgnoredByGit(folder, pattern))) return `${absence} Correct that path in ${dockerfile}${otherContext}.`;
   if (before !== undefined)
     return `${absence} git ignores it, and the build's \`before\` command hasn't created it. Check what that command writes, and where.`;
-  return `${absence} git ignores it, so it has to be built first. Set \`before\` under \`build\` in ${nameSettings()} to the command that creates it.`;
+  const remedy = chooseDestinationWording({
+    cluster: `Set \`before\` under \`build\` in ${nameSettings()} to the command that creates it.`,
+    target: 'Run the command that creates it, and deploy again.',
+  });
+  return `${absence} git ignores it, so it has to be built first. ${remedy}`;
 }
 
 /** Selects the sources that an error may be about. */

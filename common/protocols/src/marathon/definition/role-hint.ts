@@ -1,4 +1,4 @@
-import { nameSettings } from '#support/wording';
+import { chooseDestinationWording, nameSettings } from '#support/wording';
 
 /**
  * Suggests the edit for an app whose role Marathon has rejected, for the commands and the console.
@@ -10,8 +10,11 @@ export function suggestRoleEdit(errors: string, group: string | undefined): stri
   if (role)
     return `Only an app in the top-level group /${role} can have that role: "id": "/${role}/db", "role": "${role}". An app without persistent volumes needs no role.`;
   if (!/cannot have the role \*/.test(errors)) return undefined;
-  const dcosHint = `On a local cluster, \`platform: dcos\` in ${nameSettings()} runs the definition unchanged.`;
+  const dcosHint = chooseDestinationWording({
+    cluster: ` On a local cluster, \`platform: dcos\` in ${nameSettings()} runs the definition unchanged.`,
+    target: '',
+  });
   return group
-    ? `What keeps data has the role of its top-level group: add "role": "${group}". ${dcosHint}`
-    : `What keeps data has the role of its top-level group, so it has to be in one: "id": "/data/db", "role": "data". ${dcosHint}`;
+    ? `What keeps data has the role of its top-level group: add "role": "${group}".${dcosHint}`
+    : `What keeps data has the role of its top-level group, so it has to be in one: "id": "/data/db", "role": "data".${dcosHint}`;
 }

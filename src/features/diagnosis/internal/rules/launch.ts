@@ -3,6 +3,7 @@
 import { definitionOf, isPodStatus, type Workload } from '#protocols/marathon/workload';
 import { adaptCommands } from '#support/command-lines';
 import { splitImageName } from '#support/text/image-name';
+import { chooseDestinationWording } from '#support/wording';
 import { listForcePulledImages } from '../../../builds/configured-builds.ts';
 import { describeDockerRemedy } from '../../../builds/docker-faults.ts';
 import { imagesOf } from '../../../definitions/shape.ts';
@@ -19,11 +20,17 @@ export function findFailedDownload(situation: Situation): RuleResult {
     return {
       remedy: adaptCommands`Build the image again with \`devcluster deploy\`, or with the \`deploy --build\` that built it.`,
     };
-  if (type === 'pull-failed' && dockerFault) return { remedy: describeDockerRemedy(dockerFault) };
-  if (type === 'pull-failed') return { remedy: describePullRemedy(workload, needsLogin) };
+  if (type === 'pull-failed') {
+    const cluster = dockerFault ? describeDockerRemedy(dockerFault) : describePullRemedy(workload, needsLogin);
+    const target =
+      "Check the image's name and tag, that it was pushed, and that the target's agents can reach its registry and log in there.";
+    return { remedy: chooseDestinationWording({ cluster, target }) };
+  }
   // The rule `refused` has the edit for a download that an isolated cluster has refused.
   if (type !== 'fetch-failed' || findRefusedConnections(situation)) return undefined;
-  return { remedy: describeFetchRemedy(nameField(task, 'fetch'), fetchObstacle) };
+  const field = nameField(task, 'fetch');
+  const target = `Check the URI in ${field}, and that the target's agents can download it.`;
+  return { remedy: chooseDestinationWording({ cluster: describeFetchRemedy(field, fetchObstacle), target }) };
 }
 
 function describeFetchRemedy(field: string, obstacle: TaskEnd['fetchObstacle']): string {
@@ -52,11 +59,18 @@ function describePullRemedy(workload: Workload, needsLogin = false): string {
 export function findOpenNetwork({ cause }: Situation): RuleResult {
   const name = cause.kind === 'ended' ? findForbiddenNetwork(cause) : undefined;
   if (name === undefined) return undefined;
-  const patch = 'another network with `patches` in devcluster.yml.';
-  if (name.startsWith('container:') || name === 'bridge') return { remedy: `Give the app ${patch}` };
   return {
-    remedy: adaptCommands`Add ${name} to \`network.dockerNetworks\`, and run \`docker network rm ${name}\` and \`devcluster up\`, which creates an internal one. If others need that network, give the app ${patch}`,
+    remedy: chooseDestinationWording({
+      cluster: describeNetworkRemedy(name),
+      target: 'Give the app another network in its definition.',
+    }),
   };
+}
+
+function describeNetworkRemedy(name: string): string {
+  const patch = 'another network with `patches` in devcluster.yml.';
+  if (name.startsWith('container:') || name === 'bridge') return `Give the app ${patch}`;
+  return adaptCommands`Add ${name} to \`network.dockerNetworks\`, and run \`docker network rm ${name}\` and \`devcluster up\`, which creates an internal one. If others need that network, give the app ${patch}`;
 }
 
 export function findMemoryKill({ cause, task, seen }: Situation): RuleResult {

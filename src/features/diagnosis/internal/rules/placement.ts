@@ -2,6 +2,7 @@
 
 import { hasUncountedTasks } from '#protocols/marathon/upgrade-stall';
 import { countDesiredInstances, isPodStatus, listInstances, type Workload } from '#protocols/marathon/workload';
+import { chooseDestinationWording } from '#support/wording';
 import { demandOfPod, fixedPorts } from '../../capacity.ts';
 import { describeStallRemedy } from '../../stalled-upgrades.ts';
 import { describeMesosCheck } from '../../upgrade-advice.ts';
@@ -71,7 +72,12 @@ export function findBlockingOldTasks({ cause, workload }: Situation): RuleResult
 export function findUnmetDemand({ cause, workload }: Situation): RuleResult {
   if (cause.kind !== 'unplaced' || cause.away || cause.absent) return undefined;
   if (cause.lacksPort)
-    return { remedy: 'Let Marathon choose the host port with 0, or add it to `network.fixedPorts` in devcluster.yml.' };
+    return {
+      remedy: chooseDestinationWording({
+        cluster: 'Let Marathon choose the host port with 0, or add it to `network.fixedPorts` in devcluster.yml.',
+        target: 'Let Marathon choose the host port with 0, or take one that the nodes offer.',
+      }),
+    };
   if (cause.tooLarge) return { remedy: 'Ask for less (`mem` and `disk` count megabytes), or enlarge the nodes.' };
   const upgrade = describeUpgrade(workload);
   // During an upgrade, new tasks wait until old ones have made way.
