@@ -18,6 +18,7 @@ import { formatMemoryHint } from '../../features/jobs/memory-hint.ts';
 import { fetchRefusalHint } from '../../features/jobs/refusal-hint.ts';
 import { assertNoContainersNeeded } from '../../features/loading/no-containers.ts';
 import { checkSecrets } from '../../features/preflight/check-secrets.ts';
+import { assertImageOptionFilledIn } from '../../features/preflight/placeholders.ts';
 import { jobAdvice } from '../../features/rollout/start-advice.ts';
 import { type Destination, requireMesos } from '../../features/targets/destination.ts';
 import { failIfClusterRemoved } from '../../features/targets/removed-cluster.ts';
@@ -76,6 +77,7 @@ async function runUntilEnd(context: Context<'job'>, writers: Writers): Promise<n
         hint: "The job would run with that Marathon's secrets and databases. Pass --target local.",
       },
     );
+  if (image !== undefined && !destination.cluster) assertImageOptionFilledIn('--image', [image]);
   if (image !== undefined && destination.cluster?.plan.runtime === 'process')
     await assertNoContainersNeeded(context, [
       { source: '', apps: [{ id: 'the job', container: { docker: { image } } }], groups: [] },

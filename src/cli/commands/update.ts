@@ -5,9 +5,11 @@ import { DevclusterError } from '#support/errors';
 import { sameJson } from '#support/values/same-json';
 import { toAppDefinition } from '../../features/definitions/responses.ts';
 import { changedFields } from '../../features/definitions/set-fields.ts';
+import { imagesOf } from '../../features/definitions/shape.ts';
 import { readPatchedFields } from '../../features/deploy/patched-fields.ts';
 import { warnOfForeignEntries } from '../../features/jobs/foreign-entry-warning.ts';
 import { assertNoStrictViolationsInUpdate } from '../../features/loading/strict.ts';
+import { assertImageOptionFilledIn } from '../../features/preflight/placeholders.ts';
 import { describeUpdateIssues } from '../../features/preflight/upstream-issues.ts';
 import { assertMarathonCanLaunch } from '../../features/preflight/upstream-marathon.ts';
 import { prepareEdit } from '../../features/rollout/prepare-edit.ts';
@@ -28,6 +30,7 @@ export async function run(context: Context<'update'>): Promise<number> {
   return editApp(context, destination, async (planning) => {
     const app = await readApp(destination.marathon, id);
     const fields = changedFields(app as unknown as Record<string, unknown>, settings);
+    if (!destination.cluster) assertImageOptionFilledIn('--set', imagesOf(fields));
     await assertNoStrictViolationsInUpdate(destination, app, fields, await readPatchedFields(context, destination));
     const { action, change } = await prepareEdit(planning, destination, app, { fields });
     const definitions = [{ source: id, apps: [{ ...toAppDefinition(app), ...fields }], groups: [] }];

@@ -57,6 +57,20 @@ export function findPlaceholders(text: string): Placeholder[] {
   });
 }
 
+/**
+ * Matches the placeholders of an id or an image's name. No such name has brackets or `$`, so this also takes the forms
+ * with an expression, such as `${TAG#v}` and `$(git describe)`.
+ */
+export const namePlaceholder = new RegExp(
+  String.raw`${anySyntax.source}|\$?\{+[^{}]{1,200}\}+|\$\([^()]{1,200}\)|\$\w+|<[^<>]{1,200}>`,
+  'g',
+);
+
+/** Returns the name of the variable that a placeholder most likely stands for. */
+export function guessVariableName(placeholder: string): string {
+  return /[A-Z](?:\w*[A-Z\d])?/i.exec(placeholder)?.[0] ?? 'NAME';
+}
+
 /** Whether devcluster itself fills in a placeholder, as it does with `{{folder}}` and `{{env.HOME}}`. */
 export function isBuiltIn({ name, text }: Pick<Placeholder, 'name' | 'text'>): boolean {
   return /^\{\{\{? *\w/.test(text) && /^(?:folder|image)$|^(?:git|env|cluster|secret|options)\./.test(name);

@@ -21,6 +21,7 @@ import type { OperationContext } from '../context.ts';
 import { findUpstreamMarathon } from '../diagnosis/marathon-limits.ts';
 import { assertNoStrictViolations } from '../loading/strict.ts';
 import { checkSecrets } from '../preflight/check-secrets.ts';
+import { assertImagesFilledIn } from '../preflight/placeholders.ts';
 import { assertMarathonCanLaunch } from '../preflight/upstream-marathon.ts';
 import { finishCommandThatStopped } from '../recovery/interrupted.ts';
 import { toChange } from '../rollout/change.ts';
@@ -68,6 +69,7 @@ async function findEntry(
   const entryDestination = { ...described, reservePort };
   const prepared = await withEntry(text, lookup, async (entry) => {
     const rendered = await prepareEntry(entry, entryDestination, choices);
+    if (!destination.cluster) assertImagesFilledIn(rendered.definitions);
     if (!isBuiltIn(entry)) await assertNoStrictViolations(destination, [rendered.definitions]);
     const labelled = await labelEntryData(entry, rendered, entryDestination, destination.marathon);
     const circumstances = { marathon: classifyMarathon(destination), apps, isBuiltIn: isBuiltIn(entry) };

@@ -19,6 +19,7 @@ import { allApps, type Definitions, describeRedefinitions } from '../definitions
 import type { LocalSettings } from '../definitions/local-settings.ts';
 import type { DefinitionFile } from '../definitions/parse.ts';
 import { type RenderedDefinitions, renderDefinitions } from '../definitions/render.ts';
+import { assertImagesFilledIn } from '../preflight/placeholders.ts';
 import type { ClusterValues } from './cluster-values.ts';
 import { attemptBuild, attemptFile, type FailureIsolation, mapFiles } from './failure-isolation.ts';
 import { findInvisibleCharacters } from './internal/invisible-characters.ts';
@@ -247,7 +248,9 @@ function createRenderer(
     mapFiles(isolation, files, async (file) => {
       const values = { cluster, env: context.env };
       const sources = { lazy, now, plainSecret, readGitInfo, values, isLocal: local !== undefined };
-      return useBuiltImages(imageSet, await renderDefinitions(file, sources));
+      const definitions = await renderDefinitions(file, sources);
+      if (imageSet.options.target) assertImagesFilledIn(definitions);
+      return useBuiltImages(imageSet, definitions);
     });
   return { fillIn, unreadFolders };
 }

@@ -19,6 +19,7 @@ import { withStoredEnforcement } from './internal/enforced-roles.ts';
 import { isOverridden } from './internal/nodes.ts';
 import { checkRoles } from './internal/roles.ts';
 import { checkOverlappingUpgrade } from './overlapping-upgrades.ts';
+import { checkPlaceholders } from './placeholders.ts';
 import { listPrerequisites } from './prerequisites.ts';
 import { checkStallingDefinition, findStallingChanges } from './stalling-upgrades.ts';
 import type { Finding, ParsedDefinition, Prerequisites } from './types.ts';
@@ -27,7 +28,7 @@ import { parseDefinitions } from './workloads.ts';
 
 type Cluster = NonNullable<Destination['cluster']>;
 
-/** Checks definitions against the local cluster. For a target, only upgrades that stall or overlap are looked for. */
+/** Checks definitions against the local cluster. For a target, only placeholders and upgrades that stall or overlap are looked for. */
 export async function findProblems(
   context: OperationContext,
   { cluster, marathon, listProjectApps }: Destination,
@@ -37,6 +38,7 @@ export async function findProblems(
   const stallingChanges = await findStallingChanges(marathon, workloads);
   if (!cluster)
     return [
+      ...workloads.flatMap(checkPlaceholders),
       ...workloads.flatMap(checkStallingDefinition),
       ...workloads.flatMap(checkOverlappingUpgrade),
       ...stallingChanges,

@@ -9,7 +9,7 @@ import { imagesOf } from '../definitions/shape.ts';
 import { createFinding, describeFix, itemPath, manualEditRemedy, patch, setting } from './findings.ts';
 import { nameSecretVariable } from './secret-variables.ts';
 import type { Finding, ParsedDefinition, Prerequisites } from './types.ts';
-import { appOf, defaultNetwork, placeholder, podContainersOf } from './workloads.ts';
+import { appOf, defaultNetwork, podContainersOf } from './workloads.ts';
 
 /** Lists what has to be looked up on the machine before the check. */
 export function listPrerequisites(workloads: readonly ParsedDefinition[]): Prerequisites {
@@ -173,30 +173,6 @@ export function checkResolverParameters(
         problem,
         fix: patch({ remove: [field] }),
         ...(access && { access }),
-      }),
-    ];
-  });
-}
-
-/** Finds placeholders that a deployment script would have replaced. Only the user knows their values. */
-export function checkPlaceholders(workload: ParsedDefinition): Finding[] {
-  const fields = [
-    { field: 'id', value: workload.id },
-    { field: 'container.docker.image', value: appOf(workload)?.container?.docker?.image },
-    ...podContainersOf(workload).map(({ path, image }) => ({ field: `${path}image.id`, value: image?.id })),
-  ];
-  return fields.flatMap(({ field, value = '' }) => {
-    const [placeholderText] = placeholder.exec(value) ?? [];
-    if (placeholderText === undefined) return [];
-    const template = value.replace(new RegExp(placeholder, 'g'), (text) => `{{env.${/[A-Z]\w*/i.exec(text)?.[0]}}}`);
-    const fix = patch({ set: { [field]: template } });
-    return [
-      createFinding(workload, {
-        kind: 'variable',
-        field,
-        problem: `nothing replaces ${placeholderText}`,
-        fix,
-        isExample: true,
       }),
     ];
   });

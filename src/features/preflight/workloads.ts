@@ -7,6 +7,7 @@ import type { PodContainer } from '#protocols/marathon/pods';
 import type { AppDefinition } from '#protocols/marathon/types';
 import { allApps, type Definitions } from '../definitions/definition.ts';
 import { patchDefinition } from '../definitions/patches.ts';
+import { namePlaceholder } from '../definitions/placeholders.ts';
 import { completeDefinition } from '../definitions/validate.ts';
 import { createFinding, patch } from './findings.ts';
 import { readRoleEnforcement } from './internal/enforced-roles.ts';
@@ -19,9 +20,6 @@ export const defaultNetwork = '(default)';
 const anyRole = 'marathon';
 const features = new Set(['secrets', 'gpu_resources', 'task_killing', 'vips']);
 const modelConfig = { ...defaultModelConfig, features, mesosRole: anyRole, defaultNetworkName: defaultNetwork };
-
-/** `${NAME}`, `$NAME`, `%NAME%`, `<NAME>` and `__NAME__`, which a deployment script replaces. */
-export const placeholder = /\$\{[^}]{1,100}\}|\$[A-Za-z_]\w*|%\w+%|<[\w-]+>|\b__[A-Z]\w*__/;
 
 /**
  * Completes all apps and pods. Those with legacy syntax are repaired first, so that their other problems show too.
@@ -74,7 +72,7 @@ function completeLeniently(
   { role: _role, acceptedResourceRoles, ...app }: ParsedDefinition['rawDefinition'],
   writtenId: string,
 ) {
-  const id = writtenId.replace(new RegExp(placeholder, 'g'), 'x');
+  const id = writtenId.replace(namePlaceholder, 'x');
   // An empty list of accepted roles is a syntax error, so it is kept for the validation.
   const roles = String(acceptedResourceRoles) === '' ? { acceptedResourceRoles } : {};
   const placement = app.scheduling?.placement;

@@ -5,10 +5,10 @@
 import { createTaskNetwork } from '../../../config/host-access.ts';
 import { checkAddresses } from '../addresses.ts';
 import { checkOverlappingUpgrade } from '../overlapping-upgrades.ts';
+import { checkPlaceholders } from '../placeholders.ts';
 import {
   checkDockerParameters,
   checkLogDriver,
-  checkPlaceholders,
   checkPrerequisites,
   checkResolverParameters,
   checkUriSchemes,
