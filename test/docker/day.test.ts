@@ -150,7 +150,7 @@ describe.skipIf(none)("a developer's day in Docker", () => {
       },
     });
     await write('mounted.json', JSON.stringify(mounted('{{folder}}')));
-    const { code, stderr } = await deploy('mounted.json');
+    const { code, stderr } = await workspace.run('deploy', 'mounted.json');
     expect(code, stderr).toBe(0);
     expect(stderr).not.toContain("can't see");
     expect((await workspace.spawn('exec', 'app:/mounted', '--', 'cat', '/app/greeting')).stdout).toBe(

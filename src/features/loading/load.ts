@@ -1,5 +1,6 @@
 import { dirname, resolve } from 'node:path';
 import { DevclusterError } from '#support/errors';
+import { chooseDestinationWording } from '#support/wording';
 import type { ClusterConfig } from '../../config/types.ts';
 import {
   type BuiltImage,
@@ -19,6 +20,7 @@ import { allApps, type Definitions, describeRedefinitions } from '../definitions
 import type { LocalSettings } from '../definitions/local-settings.ts';
 import type { DefinitionFile } from '../definitions/parse.ts';
 import { type RenderedDefinitions, renderDefinitions } from '../definitions/render.ts';
+import { escapeGoTemplates, listTemplateRoots } from '../definitions/template.ts';
 import { assertImagesFilledIn } from '../preflight/placeholders.ts';
 import type { ClusterValues } from './cluster-values.ts';
 import { attemptBuild, attemptFile, type FailureIsolation, mapFiles } from './failure-isolation.ts';
@@ -86,6 +88,8 @@ export async function loadDefinitions(context: OperationContext, given: LoadOpti
     const { files: selected, outlines } = await select(masked, patched);
     const files = await checkFiles(masked, await checkPlaceholders(masked, selected, options), options);
     const imageOptions: ImageOptions = typeof image === 'function' ? { build: 'never' } : image;
+    // A file that has failed may be the one with `{{image}}`.
+    if (!isolation?.files.size) assertRepositoryIsUsed(files, imageOptions);
     const attempt: ImageOptions['attempt'] = isolation && ((key, work) => attemptBuild(isolation, key, work));
     const imageSet = createImageSet(masked, { ...imageOptions, attempt }, local);
     const templates = files.map(checkShape);
@@ -253,6 +257,21 @@ function createRenderer(
       return useBuiltImages(imageSet, definitions);
     });
   return { fillIn, unreadFolders };
+}
+
+/** `--image` only names the image of `{{image}}`. The images of `build` have names of their own. */
+function assertRepositoryIsUsed(files: readonly DefinitionFile[], { repository }: ImageOptions): void {
+  if (repository === undefined) return;
+  if (files.some(({ document }) => listTemplateRoots(escapeGoTemplates(document)).has('image'))) return;
+  const remedy = 'Write "{{image}}" as the image that is to be built from the Dockerfile, or leave out --image.';
+  throw new DevclusterError(
+    'usage',
+    'USAGE',
+    '--image would have no effect, since it names the image of {{image}}, which none of these definitions uses',
+    {
+      hint: `Nothing was built or sent. ${chooseDestinationWording({ cluster: `${remedy} An image that \`build\` or a patch replaces doesn't count.`, target: remedy })}`,
+    },
+  );
 }
 
 function assertNotEmpty(definitions: readonly Definitions[]): void {

@@ -106,6 +106,19 @@ describe.skipIf(skippedWithout('git', 'names of built images'))('build', () => {
       expect(definitions[0]?.apps).toMatchObject([{ container: { docker: { forcePullImage: true } } }]);
   });
 
+  it.each([
+    ['a target', 'web:1', undefined],
+    ['the own cluster', 'web:1', {}],
+    ['an image that `build` replaces', '{{image}}', { build: [{ app: '/web', before: 'touch ran' }] }],
+  ])('refuses an --image without effect for %s, before any command runs', async (_, image, local) => {
+    await write({ Dockerfile: '', 'marathon.json': withImage('/web', image) });
+    await expect(load(local, { image: { build: 'missing', repository: 'shop/web' } })).rejects.toMatchObject({
+      code: 'USAGE',
+      message: expect.stringContaining('--image would have no effect'),
+    });
+    expect(existsSync(join(context.cwd, 'ran'))).toBe(false);
+  });
+
   it("needs the container's name for a pod with several images", async () => {
     const container = (name: string) => ({ name, image: { kind: 'DOCKER', id: name, forcePull: true } });
     await write({
