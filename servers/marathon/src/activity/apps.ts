@@ -92,7 +92,7 @@ export function updateVersionFailure(
     : diagnoseVersionFailure(
         marathon,
         spec,
-        entriesOf(log, spec.id),
+        entriesSinceReuse(log, spec),
         isReplaced && !hasSucceeded ? firstChange : undefined,
       );
   if (failure === firstChange?.failure) return;
@@ -117,10 +117,22 @@ export function markVersionWorked(log: ActivityLog, marathon: MarathonState, spe
 }
 
 /** Lists the entries of the changes that have this spec's configuration version. */
-function changesOf(log: ActivityLog, { id, versionInfo }: RunSpec) {
-  return entriesOf(log, id)
+function changesOf(log: ActivityLog, spec: RunSpec) {
+  return entriesSinceReuse(log, spec)
     .filter(isChange)
-    .filter(({ version }) => version === versionInfo.lastConfigChangeAt);
+    .filter(({ version }) => version === spec.versionInfo.lastConfigChangeAt);
+}
+
+/** Lists the app's entries, without those from before a cancellation gave the spec's version to a definition again. */
+function entriesSinceReuse(log: ActivityLog, { id, versionInfo }: RunSpec): readonly ActivityEntry[] {
+  const entries = entriesOf(log, id);
+  const changes = entries.filter(isChange);
+  const hasVersion = (index: number) => changes[index]?.version === versionInfo.lastConfigChangeAt;
+  const reuse = changes
+    .filter((_, index) => hasVersion(index) && !hasVersion(index - 1))
+    .slice(1)
+    .at(-1);
+  return reuse ? entries.slice(entries.indexOf(reuse)) : entries;
 }
 
 function isChange(entry: ActivityEntry): entry is ActivityEntry & ChangeActivity {

@@ -1,5 +1,6 @@
 import type { ActivityEntry, ChangeActivity } from '#protocols/marathon/activity';
 import { instancesOf } from '../core/instances.ts';
+import { hasConfigOf } from '../core/specs.ts';
 import type { MarathonState } from '../core/state.ts';
 import type { Instance } from '../model/instance.ts';
 import { isPod, type RunSpec } from '../model/run-spec.ts';
@@ -31,10 +32,8 @@ export function diagnoseVersionFailure(
   const isCrashLoop = crashes.reduce((sum, { count }) => sum + count, 0) >= crashLoopThreshold;
   // In a crash loop, a task must stay up twice as long as the longest-lived one that crashed.
   const requiredUpMs = isCrashLoop ? Math.min(provenUptimeMs, Math.max(minUptimeMs, 2 * longestUpMs)) : minUptimeMs;
-  // A rollback gives its own, later version to the instances that it keeps, so they say nothing about this version.
-  const instances = instancesOf(marathon, spec.id).filter(
-    ({ appVersion }) => appVersion >= version && appVersion <= spec.version,
-  );
+  // A rollback gives its own version to the instances that it keeps, so they say nothing about this version.
+  const instances = instancesOf(marathon, spec.id).filter((instance) => hasConfigOf(marathon, instance, spec));
   const runningInstances = instances.filter(({ condition }) => condition === 'Running');
   const isUp = (instance: Instance) => upMsOf(marathon, spec, instance) >= (crashes.length > 0 ? requiredUpMs : 1);
   if (longestUpMs >= provenUptimeMs || runningInstances.some(isUp)) return undefined;

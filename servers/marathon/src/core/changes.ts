@@ -14,10 +14,11 @@ import { listImmediateUpstreamKills } from '../model/rolling.ts';
 import { isApp, type RunSpec } from '../model/run-spec.ts';
 import { assignServicePorts } from '../model/service-ports.ts';
 import { isUpgrade, stampVersions } from '../model/versions.ts';
+import { backdateCancellation } from './cancellation-version.ts';
 import { addDeployment, cancelDeployments, findConflictingDeployments, readRollingInput } from './deployments.ts';
 import { describeFramework } from './framework.ts';
 import { putInstance } from './instances.ts';
-import { replaceRoot, runSpecOf, type SpecChanges } from './specs.ts';
+import { hasConfigOf, launchedSpecOf, replaceRoot, type SpecChanges } from './specs.ts';
 import type { MarathonState } from './state.ts';
 
 export interface GroupChange {
@@ -27,6 +28,8 @@ export interface GroupChange {
   readonly apply: (root: Group, now: Timestamp) => Result<Group> | Interruptible<Result<Group>>;
   /** Cancels running deployments that lock the same apps. */
   readonly force?: boolean;
+  /** Whether the change undoes a running deployment, which gives it an old version. */
+  readonly isCancellation?: boolean;
   /** Whether the change restores earlier definitions. Only the activity log uses this. */
   readonly isRollback?: boolean;
   /** Whether the change is a rollback that leaves the app's files as they are. Only the activity log uses this. */
@@ -38,15 +41,16 @@ export interface GroupChange {
 }
 
 /** Returns a version that is later than every version of the tree so far, even if the clock was set back. */
-export function nextVersion({ root, sources }: MarathonState): Timestamp {
-  return new Date(Math.max(sources.now(), Date.parse(root.version) + 1)).toISOString();
+export function nextVersion({ root, cancellationVersion, sources }: MarathonState): Timestamp {
+  const latest = Math.max(Date.parse(root.version), Date.parse(cancellationVersion));
+  return new Date(Math.max(sources.now(), latest + 1)).toISOString();
 }
 
 /** Plans the deployment for a change, without changing anything yet. */
 export function* planChange(marathon: MarathonState, change: GroupChange): Interruptible<Result<DeploymentPlan>> {
   const { root: from, options, sources } = marathon;
-  const version = nextVersion(marathon);
-  const applied = change.apply(from, version);
+  const now = nextVersion(marathon);
+  const applied = change.apply(from, now);
   // `apply` returns either its result or a generator. Each `yield` lets the event loop run between the slow steps.
   const desired = 'next' in applied ? yield* applied : applied;
   if (!desired.ok) return desired;
@@ -54,7 +58,10 @@ export function* planChange(marathon: MarathonState, change: GroupChange): Inter
   const withPorts = yield* assignServicePorts(from, desired.value, options);
   if (!withPorts.ok) return withPorts;
   yield;
-  const to = { ...stampVersions(from, withPorts.value, version), version };
+  const stamped = stampVersions(from, withPorts.value, now);
+  const { to, version } = change.isCancellation
+    ? backdateCancellation(marathon, stamped)
+    : { to: stamped, version: now };
   yield;
   const treeErrors = validateRoot(to);
   if (treeErrors.length > 0) return validationFailure(treeErrors);
@@ -133,10 +140,12 @@ function commitChange(
  */
 function adoptInstances(marathon: MarathonState, spec: RunSpec): void {
   const input = readRollingInput(marathon, spec);
+  const isScaling = spec.version !== spec.versionInfo.lastConfigChangeAt;
   const doomedIds = new Set(listImmediateUpstreamKills(input));
   for (const instance of input.instances.filter(({ id }) => !doomedIds.has(id))) {
-    const launched = runSpecOf(marathon, instance);
-    // `runSpecOf` returns the current definition if the instance's own is unknown, which proves nothing.
+    // Scaling keeps the instances of the current configuration anyway.
+    if (isScaling && hasConfigOf(marathon, instance, spec)) continue;
+    const launched = launchedSpecOf(marathon, instance);
     const isSame = launched !== undefined && launched !== spec && !isUpgrade(launched, spec);
     if (isSame && instance.goal === 'Running' && instance.condition === 'Running')
       putInstance(marathon, { ...instance, appVersion: spec.version });

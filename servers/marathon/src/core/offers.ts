@@ -34,7 +34,7 @@ import { instancesOf, putInstance } from './instances.ts';
 import { findLaunchDelayEnd } from './launch-delays.ts';
 import { queuedInstanceIdsOf, recordOfferMismatch, recordOfferUsed } from './launch-queue.ts';
 import { takeLaunchToken } from './launch-tokens.ts';
-import { enforcesRole, runSpecOf } from './specs.ts';
+import { enforcesRole, hasConfigOf, runSpecOf } from './specs.ts';
 import { currentTimestamp, type MarathonState, type OpenOffer } from './state.ts';
 
 interface Candidate {
@@ -138,11 +138,11 @@ function useOffer(marathon: MarathonState, openOffer: OpenOffer, appId: PathId):
       recordOfferMismatch(marathon, appId, openOffer.offer, ['NoCorrespondingReservationFound']);
     return false;
   }
-  const { instance, spec, pool } = candidate;
+  const { spec, pool } = candidate;
   const { options, sources } = marathon;
   const match = matchOffer(openOffer.rest, spec, {
     config: options,
-    placements: spec.constraints.length > 0 ? constraintPlacements(spec, instancesOf(marathon, appId), instance) : [],
+    placements: spec.constraints.length > 0 ? listPlacements(marathon, candidate) : [],
     random: sources.random,
     now: sources.now(),
     pool,
@@ -160,6 +160,13 @@ function useOffer(marathon: MarathonState, openOffer: OpenOffer, appId: PathId):
   openOffer.rest = remainingOffer(openOffer.rest, match);
   recordOfferUsed(marathon, appId);
   return true;
+}
+
+/** Lists the placements that constrain a candidate. One of an old version must also respect the current version's tasks. */
+function listPlacements(marathon: MarathonState, { instance, spec }: Candidate) {
+  const current = marathon.specs.get(spec.id) ?? spec;
+  const isCurrent = (other: Instance) => hasConfigOf(marathon, other, spec) || hasConfigOf(marathon, other, current);
+  return constraintPlacements(spec, instancesOf(marathon, spec.id), isCurrent, instance);
 }
 
 /**

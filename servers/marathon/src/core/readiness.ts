@@ -7,6 +7,7 @@ import { probeUrl, readinessTarget } from '../model/probe-target.ts';
 import { isPod, type RunSpec } from '../model/run-spec.ts';
 import type { ProbeResult } from '../probe.ts';
 import { instancesOf } from './instances.ts';
+import { hasConfigOf } from './specs.ts';
 import type { InstanceChange, MarathonState, ReadinessCheckTask } from './state.ts';
 import { scheduleTimer } from './timers.ts';
 
@@ -33,7 +34,7 @@ function startCheckIfNeeded(marathon: MarathonState, instance: Instance): void {
   const watch = marathon.readiness.get(instance.appId);
   const taskId = instance.task?.id;
   if (!watch || taskId === undefined || instance.condition !== 'Running') return;
-  if (instance.appVersion < watch.app.versionInfo.lastConfigChangeAt) return;
+  if (!hasConfigOf(marathon, instance, watch.app)) return;
   if (marathon.ready.has(instance.id) || watch.probing.has(instance.id)) return;
   // A relay is ready at once, whatever the program behind it does.
   if (instance.task?.interceptionId !== undefined) {

@@ -47,8 +47,23 @@ export function replaceRoot(marathon: MarathonState, { target, differences }: De
 export function runSpecOf(marathon: MarathonState, instance: Instance): RunSpec | undefined {
   const spec = marathon.specs.get(instance.appId);
   // Versions that differ only in the number of instances launch the same task.
-  if (spec && instance.appVersion >= spec.versionInfo.lastConfigChangeAt) return spec;
-  return marathon.oldSpecs.get(specKey(instance.appId, instance.appVersion)) ?? spec;
+  if (spec && hasConfigOf(marathon, instance, spec)) return spec;
+  return launchedSpecOf(marathon, instance) ?? spec;
+}
+
+/** The definition that has exactly the instance's version, or undefined if it is unknown. */
+export function launchedSpecOf(marathon: MarathonState, { appId, appVersion }: Instance): RunSpec | undefined {
+  const spec = marathon.specs.get(appId);
+  return spec?.version === appVersion ? spec : marathon.oldSpecs.get(specKey(appId, appVersion));
+}
+
+/**
+ * Whether only scaling separates the instance's version from `spec`. The order of the versions can't tell, because a
+ * cancelled deployment restores a definition under an old version.
+ */
+export function hasConfigOf(marathon: MarathonState, instance: Instance, spec: RunSpec): boolean {
+  const configVersion = launchedSpecOf(marathon, instance)?.versionInfo.lastConfigChangeAt ?? instance.appVersion;
+  return configVersion === spec.versionInfo.lastConfigChangeAt;
 }
 
 /** Whether the top-level group enforces its name as the role. */

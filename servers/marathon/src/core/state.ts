@@ -34,6 +34,8 @@ export interface MarathonState {
   readonly sources: TimeAndRandom;
   /** Milliseconds since 1970. */
   readonly electedAt: number;
+  /** The version of what a cancelled deployment restores. No other change gets it. */
+  readonly cancellationVersion: Timestamp;
 
   /** Stored. */
   root: Group;

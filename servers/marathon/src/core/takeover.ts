@@ -49,6 +49,7 @@ function createMarathonState(
     effects,
     sources,
     electedAt: sources.now(),
+    cancellationVersion: new Date(Math.max(sources.now() - 1, Date.parse(root.version) + 1)).toISOString(),
     root,
     specs: new Map(transitiveSpecs(root).map((spec) => [spec.id, spec])),
     oldSpecs: new Map(),

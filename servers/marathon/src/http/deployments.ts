@@ -27,10 +27,13 @@ function listDeployments(context: ApiContext): HttpResult {
 async function cancelDeployment(context: ApiContext, request: HttpRequest): Promise<HttpResult> {
   const scheduler = context.scheduler();
   const id = request.params.id ?? '';
+  const force = readBooleanParameter(request, 'force', false);
+  // Rewriting a definition that still waits to be stored would move it behind the tree that refers to it.
+  if (!force) await scheduler.store.flushed();
   const deployment = scheduler.marathon.deployments.get(id);
   if (!deployment) throw notFound(problems.unknownDeployment(id));
   // With `force`, the deployment only stops. Otherwise a new deployment undoes its changes.
-  if (readBooleanParameter(request, 'force', false)) {
+  if (force) {
     scheduler.applyInput((marathon) => cancelDeployments(marathon, [deployment], 'cancelled by request'));
     await scheduler.store.flushed();
     return { status: 202, body: '' };
@@ -38,6 +41,7 @@ async function cancelDeployment(context: ApiContext, request: HttpRequest): Prom
   const rollbackPlan = await deployChange(scheduler, {
     id: '/',
     force: true,
+    isCancellation: true,
     isRollback: true,
     ...readPurpose(request),
     apply: (root, now) => okResult(revertPlan(deployment.plan, root, now)),

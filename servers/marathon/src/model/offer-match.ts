@@ -77,6 +77,7 @@ export interface MatchContext {
 export function constraintPlacements(
   app: RunSpec,
   instances: readonly Instance[],
+  hasCurrentConfig: (instance: Instance) => boolean,
   next?: Pick<Instance, 'id' | 'reservation'>,
 ): Placement[] {
   const placements: Placement[] = [];
@@ -86,7 +87,7 @@ export function constraintPlacements(
     const holdsReservation = instance.reservation !== undefined && reservationCounts;
     const isLost =
       isScheduledOrTerminal(instance) || instance.condition === 'Unreachable' || isDueForExpunge(instance, app);
-    const runsCurrentConfig = !isLost && instance.appVersion >= app.versionInfo.lastConfigChangeAt;
+    const runsCurrentConfig = !isLost && hasCurrentConfig(instance);
     if (holdsReservation || runsCurrentConfig) placements.push(instance.placement);
   }
   return placements;

@@ -11,8 +11,10 @@ import {
   isFramework,
   isInstance,
   isRuntime,
+  isStoredGroup,
   isTrashedApps,
   type StoredDeployment,
+  type StoredGroup,
   type TrashedApps,
 } from './documents.ts';
 import { createTreeReader, readDocument, type TreeReader } from './tree.ts';
@@ -42,7 +44,7 @@ export interface LoadedState {
   failures: TaskFailure[];
   /** Paths of all documents and folders found, for the writer. */
   existing: Set<string>;
-  /** Versions of app definitions by app, ascending. */
+  /** Versions of app definitions by app, in the order in which they were last current. */
   appVersions: Map<PathId, number[]>;
   /** Versions of the root, ascending. */
   rootVersions: number[];
@@ -113,11 +115,11 @@ export async function loadState(
     runtime: runtime && parseDocument(runtime, 'runtime', isRuntime, onDamage),
     trashed: trashed && parseDocument(trashed, 'trashed', isTrashedApps, onDamage),
     root: root ?? emptyRoot(now),
-    deployments: withoutUndefined(plans).sort((a, b) => (a.version < b.version ? -1 : 1)),
+    deployments: withoutUndefined(plans).sort((a, b) => (a.target.version < b.target.version ? -1 : 1)),
     instances,
     failures,
     existing,
-    appVersions: versionsByApp(apps, onDamage),
+    appVersions: await sortByLastUse(reader, versionsByApp(apps, onDamage), rootVersions),
     rootVersions,
     definitions: await readLaunchedSpecs(tree, instances),
   };
@@ -153,8 +155,34 @@ function versionsByApp(paths: readonly string[], onDamage: OnInvalidDocument): M
     const id = fromSafePath(name.slice(0, colon));
     versions.getOrInsert(id, []).push(version);
   }
-  for (const ofApp of versions.values()) ofApp.sort((a, b) => a - b);
   return versions;
+}
+
+/**
+ * Sorts each app's versions by when they were last current. A version is the time of its change, unless a cancellation
+ * has backdated it. The tree of a cancellation shares its version with no definition, so only such trees are read, and
+ * the oldest one, which stands for those that were removed.
+ */
+async function sortByLastUse(
+  reader: StateReader,
+  versions: Map<PathId, number[]>,
+  rootVersions: readonly number[],
+): Promise<Map<PathId, number[]>> {
+  const specVersions = new Set([...versions.values()].flat());
+  const candidates = rootVersions.filter((version, index) => index === 0 || !specVersions.has(version));
+  const roots = await Promise.all(candidates.map((version) => readDocument(reader, `roots/${version}`, isStoredGroup)));
+  const lastUses = new Map<string, number>();
+  for (const root of withoutUndefined(roots))
+    for (const [id, version] of listSpecVersions(root)) lastUses.set(`${id} ${version}`, Date.parse(root.version));
+  for (const [id, ofApp] of versions) {
+    const lastUseOf = (version: number) => lastUses.get(`${id} ${version}`) ?? version;
+    ofApp.sort((a, b) => lastUseOf(a) - lastUseOf(b));
+  }
+  return versions;
+}
+
+function listSpecVersions({ apps, pods, groups = {} }: StoredGroup): [PathId, number][] {
+  return [...Object.entries({ ...apps, ...pods }), ...Object.values(groups).flatMap(listSpecVersions)];
 }
 
 async function readNewestRoot(tree: TreeReader, versions: readonly number[]): Promise<Group | undefined> {

@@ -58,7 +58,7 @@ export interface StateStoreOptions {
   maxVersions: number;
 }
 
-/** The stored versions, in milliseconds since 1970, ascending. */
+/** The stored versions, in milliseconds since 1970, in the order in which they were last current. */
 interface Versions {
   readonly ofApps: Map<PathId, number[]>;
   readonly ofRoot: number[];
@@ -108,7 +108,8 @@ export function createStateStore({ writer, reader, loaded, maxVersions }: StateS
     },
     saveChange({ id, version, original, target, steps }, { changed, removed }, sentenced, isInUse) {
       for (const spec of changed) {
-        if (!addVersion(versions, spec)) continue;
+        // A cancellation may reuse its version for another definition.
+        if (!addVersion(versions, spec) && spec.version !== version) continue;
         const path = appPath(spec.id, Date.parse(spec.version));
         writer.write(path, encoded.get(spec) ?? writer.encode(path, spec));
         removeOldVersions(writer, versions, spec.id, isInUse);
@@ -131,7 +132,7 @@ export function createStateStore({ writer, reader, loaded, maxVersions }: StateS
     saveFailure: (failure) => writer.put(bucketPath('failures', toSafePath(failure.appId)), failure),
     removeFailure: (appId) => writer.remove(bucketPath('failures', toSafePath(appId))),
     flushed: () => writer.flushed(),
-    appVersions: (id) => (versions.ofApps.get(id) ?? []).map(toTimestamp).reverse(),
+    appVersions: (id) => (versions.ofApps.get(id) ?? []).toSorted((a, b) => b - a).map(toTimestamp),
     async groupVersions(id) {
       await writer.flushed();
       return (await findRootsWithGroup(reader, id, versions.ofRoot)).map(toTimestamp).reverse();
@@ -157,18 +158,16 @@ function toTimestamp(version: number): Timestamp {
   return new Date(version).toISOString();
 }
 
-/** @returns whether the version is new */
+/**
+ * Makes the spec's version the last one to be removed, even if a cancellation has made it the oldest.
+ * @returns whether the version is new
+ */
 function addVersion({ ofApps, deleted }: Versions, spec: RunSpec): boolean {
   deleted.delete(spec.id);
   const version = Date.parse(spec.version);
   const versions = ofApps.get(spec.id) ?? [];
-  if (versions.includes(version)) return false;
-  versions.push(version);
-  ofApps.set(
-    spec.id,
-    versions.sort((a, b) => a - b),
-  );
-  return true;
+  ofApps.set(spec.id, [...versions.filter((each) => each !== version), version]);
+  return !versions.includes(version);
 }
 
 function removeOldVersions(writer: StateWriter, { ofApps, maxVersions }: Versions, id: PathId, isInUse: IsInUse): void {

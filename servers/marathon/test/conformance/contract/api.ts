@@ -687,6 +687,13 @@ export const others: Area = {
       title: 'an upgrade that fails to start is held, and rolled back on request',
     },
     {
+      fact: '`DELETE /v2/deployments/{id}`: what it restores gets one fixed version, from the start of Marathon',
+      file: 'servers/marathon/test/conformance/cancellation.test.ts',
+      title: 'gives the restored app, the response and the deployment a version older than all others',
+      partly:
+        'After a cancellation, groups get a new version, and so do apps and pods that still use the fixed, old one.',
+    },
+    {
       fact: '`DELETE /v2/deployments/{id}?force=true`: 202 without a body; nothing is reverted',
       file: 'servers/marathon/test/conformance/deployments.test.ts',
       title: 'a locked app refuses changes unless forced; a forced cancel leaves all as it is',

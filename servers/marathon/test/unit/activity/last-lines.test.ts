@@ -11,7 +11,7 @@ const taskIdOf = (incarnation: number) => `${instanceId}._app.${incarnation}`;
 
 function createMarathonWithInstance() {
   const version = '2020-01-01T00:00:00.000Z';
-  const spec = { id: '/web', instances: 0, healthChecks: [], versionInfo: { lastConfigChangeAt: version } };
+  const spec = { id: '/web', version, instances: 0, healthChecks: [], versionInfo: { lastConfigChangeAt: version } };
   const placement = { agentId: 'S1', attributes: [], host: 'node-1' };
   const instance = { id: instanceId, appId: '/web', appVersion: version, goal: 'Running', placement };
   return {

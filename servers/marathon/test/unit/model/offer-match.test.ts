@@ -291,16 +291,18 @@ describe('constraints of an app that is upgraded', () => {
       makeInstance({ appVersion: at(20), condition: 'Scheduled' }),
       makeInstance({ appVersion: at(20), condition: 'Provisioned', placement: { ...placement, host: 'node-4' } }),
     ];
-    expect(constraintPlacements(app, instances).map(({ host }) => host)).toEqual(['node-2', 'node-4']);
+    expect(
+      constraintPlacements(app, instances, ({ appVersion }) => appVersion !== at(0)).map(({ host }) => host),
+    ).toEqual(['node-2', 'node-4']);
   });
 
   it('leave out an unreachable instance until it is inactive', () => {
     const placement = { host: 'node-1', agentId: 'a', attributes: [] };
     const app = makeApp('/app', { unreachableStrategy: { inactiveAfterSeconds: 0, expungeAfterSeconds: 600 } });
-    expect(constraintPlacements(app, [makeInstance({ condition: 'Unreachable', placement })])).toEqual([]);
-    expect(constraintPlacements(app, [makeInstance({ condition: 'UnreachableInactive', placement })])).toEqual([
-      placement,
-    ]);
+    expect(constraintPlacements(app, [makeInstance({ condition: 'Unreachable', placement })], () => true)).toEqual([]);
+    expect(
+      constraintPlacements(app, [makeInstance({ condition: 'UnreachableInactive', placement })], () => true),
+    ).toEqual([placement]);
   });
 
   it('of stopped instances with data keep new ones away, but none that returns to its own data', () => {
@@ -308,8 +310,8 @@ describe('constraints of an app that is upgraded', () => {
     const reservation = { volumes: [] };
     const placement = { host: 'node-1', agentId: 'a', attributes: [] };
     const stopped = makeInstance({ goal: 'Stopped', condition: 'Killed', reservation, placement });
-    expect(constraintPlacements(app, [stopped], { id: 'new' })).toHaveLength(1);
-    expect(constraintPlacements(app, [stopped], { id: 'back', reservation })).toEqual([]);
+    expect(constraintPlacements(app, [stopped], () => true, { id: 'new' })).toHaveLength(1);
+    expect(constraintPlacements(app, [stopped], () => true, { id: 'back', reservation })).toEqual([]);
   });
 });
 
