@@ -60,9 +60,9 @@ export const appTopics = {
   },
   rollback: {
     description:
-      "Deploys an earlier version of an app. It restores the definition, not your source files or the app's data.",
+      "Deploys an earlier version of an app. It restores the definition, not your source files or the app's data. Without --to, the app keeps its number of instances, and each call goes further back.",
     examples: {
-      'Undo the last change of an app': 'devcluster rollback /web',
+      "Undo the last change of an app's definition": 'devcluster rollback /web',
       'Return to a commit from the history': 'devcluster rollback /web --to 4f2a9c1',
     },
     page: 'apps/deploying.md',
