@@ -204,8 +204,11 @@ module.exports = {
       name: 'console-knows-only-what-runs-in-browsers',
       severity: 'error',
       from: { path: '^src/console/' },
-      // The console's server runs the operations that a closed page would leave unfinished. An unfinished wipe does no harm.
-      to: { path: '^src/(?!console|features|components/outage)|^common/protocols/src/operations/(?!failed-upgrades)' },
+      // The console's server runs the operations that a closed page would leave unfinished. These only read, or at worst
+      // leave instances stopped that didn't work anyway.
+      to: {
+        path: '^src/(?!console|features|components/outage)|^common/protocols/src/operations/(?!failed-upgrades|resident-changes|undo-plan)',
+      },
     },
     {
       name: 'protocols-import-no-operation',

@@ -101,7 +101,7 @@ export interface MarathonClient {
   versions(id: string): Promise<string[]>;
   version(id: string, version: string): Promise<AppJson>;
   deployments(): Promise<DeploymentInfo[]>;
-  /** Reverts the deployment with a new one; with `force`, only forgets it. */
+  /** Reverts the deployment with a new one; with `force`, only forgets it. Both wait for its stopping tasks with volumes. */
   cancelDeployment(id: string, options?: ChangeOptions): Promise<DeploymentResult | undefined>;
   /** The apps and pods that have instances to start. */
   queue(): Promise<(QueueItem | QueuedPod)[]>;
@@ -114,7 +114,7 @@ export interface MarathonClient {
   /** Kills tasks, forgets their instances, and destroys their volumes. Only `wipeFailedUpgrades` may call this. @internal */
   wipeTasks(ids: readonly string[]): Promise<unknown>;
   /** Kills tasks, and lowers their apps' instances by as many. It cancels the apps' deployments. @internal */
-  killAndScale(taskIds: readonly string[]): Promise<unknown>;
+  killAndScale(taskIds: readonly string[]): Promise<DeploymentResult>;
   /** Fetches the embedded Marathon's activity log; undefined if this Marathon keeps none. @internal */
   activity(query: ActivityQuery): Promise<DefaultActivity | undefined>;
   /** Removes a group's entries from the activity log, and returns them. @internal */

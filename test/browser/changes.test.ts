@@ -174,7 +174,7 @@ describe.skipIf(noBrowser)('changes in the console', () => {
 
   it.each(['Undo', 'Stop'])('lets %s end a restart without wiping its tasks', async (button) => {
     const name = `restarted-${button.toLowerCase()}`;
-    const gate = join(workspace.cwd, name);
+    const gate = join(workspace.folder, name);
     await deploy(name, { ...checked, cmd: `test -e '${gate}' || touch up; exec sleep 1000` });
     await writeFile(gate, '');
     await fetch(`${marathon}/v2/apps/${name}/restart`, { method: 'POST' });

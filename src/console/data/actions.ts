@@ -8,6 +8,7 @@ import { buildAppPath } from '#protocols/marathon/id-routes';
 import type { PodJson } from '#protocols/marathon/pods';
 import type { AppInput } from '#protocols/marathon/types';
 import { declaresPersistentVolume, listAffectedIds } from '#protocols/marathon/workload';
+import type { ResidentChange } from '#protocols/operations/resident-changes';
 import { withDeadline } from '#support/async/deadline';
 import { toAppDefinition } from '../../features/definitions/responses.ts';
 import { predictAction } from '../../features/planner/plan.ts';
@@ -74,15 +75,12 @@ async function sendPastOwnLocks({ id, effect, path, ...call }: WorkloadChange, f
   await keepHealthyTasks(locks.flatMap(({ affectedApps }) => affectedApps).filter((each) => each !== id || isReplaced));
   const lockedIds = locks.flatMap(listAffectedIds);
   // Without a reading, only a change that cancels a deployment is held back.
-  const { starts, upgrades } = await withDeadline(
-    predictInstances(id, effect),
+  const own = await withDeadline(
+    describeResidentChange(id, effect),
     performance.now() + preparationTimeoutMs,
     () => new Error('no response'),
-  ).catch(() => ({ starts: locks.length > 0, upgrades: false }));
-  const residents = {
-    startingIds: [...lockedIds.filter((each) => each !== id), ...(starts ? [id] : [])],
-    upgradedIds: upgrades ? [id] : [],
-  };
+  ).catch((): ResidentChange => ({ startingIds: locks.length > 0 ? [id] : [], upgradedIds: [] }));
+  const residents = { ...own, startingIds: [...own.startingIds, ...lockedIds.filter((each) => each !== id)] };
   return sendKeepingVolumes(residents, async () =>
     submitOnce({
       ...call,
@@ -94,16 +92,15 @@ async function sendPastOwnLocks({ id, effect, path, ...call }: WorkloadChange, f
   );
 }
 
-/** Tells whether a change may start instances with volumes, and whether a whole definition replaces those that run. */
-async function predictInstances(id: string, effect: ComparableChange): Promise<{ starts: boolean; upgrades: boolean }> {
+async function describeResidentChange(id: string, effect: ComparableChange): Promise<ResidentChange> {
   const current = effect.kind.startsWith('remove') ? undefined : (await readDefinitions([id])).get(id);
-  if (!current || !declaresPersistentVolume(current)) return { starts: false, upgrades: false };
+  if (!current) return { startingIds: [], upgradedIds: [], isEnding: effect.kind.startsWith('remove') };
   const [[, next] = []] = listExpectations(effect, new Map([[id, current]]));
-  const { kind, instances } = predictAction(current, next, effect.kind === 'restartApp');
-  return {
-    starts: kind !== 'keep' && instances.after > 0,
-    upgrades: kind === 'replace' && effect.kind !== 'restartApp',
-  };
+  const restarts = effect.kind === 'restartApp';
+  const { kind, instances } = predictAction(current, next, restarts);
+  const isEnding = instances.after === 0;
+  const startingIds = declaresPersistentVolume(current) && kind !== 'keep' && !isEnding ? [id] : [];
+  return { startingIds, upgradedIds: kind === 'replace' ? startingIds : [], isRestart: restarts, isEnding };
 }
 
 /** Marathon ignores the lock, and cancels nothing, for a definition that it has already. */

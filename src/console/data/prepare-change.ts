@@ -26,10 +26,10 @@ import {
   readVersions,
   unlessMissing,
 } from './marathon.ts';
-import { getJson, RequestError, sendChangeCall } from './requests.ts';
+import { type ChangeCall, getJson, RequestError, sendChangeCall } from './requests.ts';
 
 /** A later click waits a minute for an earlier one of the same app. */
-const defaultTimeoutMs = 50_000;
+const wipeTimeoutMs = 50_000;
 
 const upgradeEffects: UpgradeEffects = {
   info: readInfo,
@@ -39,6 +39,8 @@ const upgradeEffects: UpgradeEffects = {
   findVersion: (id, version) => unlessMissing(readVersion(id, version), undefined),
   wipeTasks: (ids) => sendChangeCall({ method: 'POST', path: 'marathon/v2/tasks/delete?wipe=true', body: { ids } }),
 };
+
+const sendScaling = (call: ChangeCall) => sendChangeCall(call) as Promise<{ version: string }>;
 
 const residentEffects: ResidentEffects = {
   versions: (id) => readVersions(id, false),
@@ -59,10 +61,10 @@ const residentEffects: ResidentEffects = {
   },
   forceUpdate(workload, body) {
     const path = isPodStatus(workload) ? `/v2/pods${encodeURI(workload.id)}` : buildAppPath(workload.id);
-    return sendChangeCall({ method: 'PUT', path: `marathon${path}?force=true`, body });
+    return sendScaling({ method: 'PUT', path: `marathon${path}?force=true`, body });
   },
   killAndScale: (ids) =>
-    sendChangeCall({ method: 'POST', path: 'marathon/v2/tasks/delete?scale=true&force=true', body: { ids } }),
+    sendScaling({ method: 'POST', path: 'marathon/v2/tasks/delete?scale=true&force=true', body: { ids } }),
 };
 
 /**
@@ -72,7 +74,7 @@ const residentEffects: ResidentEffects = {
  */
 export async function keepHealthyTasks(
   ids: readonly string[],
-  { timeoutMs = defaultTimeoutMs, isCancellation = false } = {},
+  { timeoutMs = wipeTimeoutMs, isCancellation = false } = {},
 ): Promise<void> {
   if (ids.length === 0 || !mayStopHealthyTasks(await getJson<ConsoleCluster>('cluster'))) return;
   await wipeFailedUpgrades(upgradeEffects, ids, { deadline: performance.now() + timeoutMs, isCancellation }).catch(
@@ -87,9 +89,7 @@ export async function keepHealthyTasks(
  * @throws RequestError
  */
 export async function sendKeepingVolumes<T>(change: ResidentChange, send: () => Promise<T>): Promise<T> {
-  const stopped = await prepareResidents(residentEffects, change, {
-    deadline: performance.now() + defaultTimeoutMs,
-  }).catch((error: unknown) => {
+  const stopped = await prepareResidents(residentEffects, change, {}).catch((error: unknown) => {
     throw error instanceof DevclusterError
       ? new RequestError(409, error.message, { code: error.code, hint: error.hint ?? 'Try again.' })
       : error;
@@ -97,8 +97,8 @@ export async function sendKeepingVolumes<T>(change: ResidentChange, send: () => 
   try {
     return await send();
   } catch (error) {
-    // Marathon has refused the change, so the instances that were stopped for it start again.
-    if (error instanceof RequestError && error.status >= 400 && error.status < 500)
+    // The instances that were stopped for a refused change start again, unless that would cancel another deployment.
+    if (error instanceof RequestError && error.status >= 400 && error.status < 500 && error.status !== 409)
       for (const each of stopped) await scaleResident(residentEffects, each, countDesiredInstances(each));
     throw error;
   }

@@ -134,8 +134,12 @@ async function pollUntilNone(
  * @returns the deployment's id
  */
 async function submitScaling(session: Session, change: ChangeRequest): Promise<string> {
+  // A start after Ctrl-C has to outlast the stop that it cancels.
   const submit = (deadline: number) =>
-    submitWhenUnlocked(session.destination, change, session.options.force, { deadline });
+    submitWhenUnlocked(session.destination, change, session.options.force, {
+      deadline,
+      waitForVolumes: (wait) => wait({}),
+    });
   return (await retryDuringTakeover(withoutInterrupts(session), submit)).deploymentId;
 }
 

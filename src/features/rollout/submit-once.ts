@@ -35,7 +35,7 @@ export interface SubmitLimits {
   deadline?: number | undefined;
   beforeSend?: BeforeSend;
   /** Runs the wait for tasks with volumes that are stopping. If it is set, that time doesn't count towards the deadline. */
-  waitForVolumes?<T>(wait: (reports: Pick<ResidentOptions, 'onWait' | 'onStop' | 'onStall'>) => Promise<T>): Promise<T>;
+  waitForVolumes?<T>(wait: (reports: Omit<ResidentOptions, 'deadline' | 'signal'>) => Promise<T>): Promise<T>;
 }
 
 /** Prepares for a change of the apps in `before`. It may return a function that undoes this if the change isn't stored. */
@@ -81,7 +81,7 @@ export async function submitOnce(
     return await sendChange(marathon, change, options, before.apps);
   } catch (error) {
     if (!isResponseLost(error)) {
-      await undo();
+      await undo(error);
       throw error;
     }
     const recovery = { marathon, change, options, before, error, leader: before.leader, lostResponses: 1 };
@@ -95,7 +95,7 @@ interface Submission {
   before: ChangeStateWithLeader;
   deadline: number;
   /** Takes the preparations back, if Marathon doesn't store the change. */
-  undo(): Promise<unknown>;
+  undo(rejection?: unknown): Promise<unknown>;
 }
 
 async function prepareSubmission(
@@ -119,9 +119,12 @@ async function prepareSubmission(
     change: scaledDown?.request ?? change,
     before: scaledDown ? await readChangeState(marathon, change) : before,
     deadline: deadline + (waitForVolumes ? performance.now() - waitStart : 0),
-    undo: () => Promise.all([scaledDown?.undo(), undoBeforeSend?.()]),
+    // After a conflict, scaling back would cancel somebody else's deployment.
+    undo: (rejection) => Promise.all([isConflict(rejection) || scaledDown?.undo(), undoBeforeSend?.()]),
   };
 }
+
+const isConflict = (error: unknown) => error instanceof DevclusterError && error.code === 'MARATHON_CONFLICT';
 
 /** A proxy's 504, and the 500 of a Marathon that has forwarded the request, can also hide a stored change. */
 function isResponseLost(error: unknown): error is DevclusterError {

@@ -1,7 +1,10 @@
 // Which versions count as failed on a target or an upstream cluster. As on the embedded Marathon, a version that has come
 // to work after all doesn't count.
 import { isIdInGroup } from '#protocols/marathon/definition/path-id';
+import type { PodStatus } from '#protocols/marathon/pods';
 import type { AppInfo } from '#protocols/marathon/types';
+import { isCurrentInstance } from '#protocols/marathon/workload';
+import { ifFound } from '#support/errors';
 import { fallBackTo } from '#support/ignored-errors';
 import type { MarathonClient } from '../../clients/marathon.ts';
 import type { Diagnosis } from '../diagnosis/diagnose.ts';
@@ -38,12 +41,23 @@ export async function forgetRecoveredVersions(
 ): Promise<void> {
   const recorded = failedVersions?.list().filter(({ app }) => roots.some((root) => isIdInGroup(app, root))) ?? [];
   for (const id of new Set(recorded.map(({ app }) => app))) {
-    const current = await marathon.app(id).catch(fallBackTo(undefined));
-    if (!current || !isWorking(current)) continue;
-    const versions = [current.version, current.versionInfo?.lastConfigChangeAt];
+    const versions = await listWorkingVersions(marathon, id).catch(fallBackTo<(string | undefined)[]>([]));
     for (const { app, version } of recorded)
       if (app === id && versions.includes(version)) failedVersions?.forget(version, id);
   }
+}
+
+async function listWorkingVersions(marathon: MarathonClient, id: string): Promise<(string | undefined)[]> {
+  const app = await ifFound(marathon.app(id));
+  if (app) return isWorking(app) ? [app.version, app.versionInfo?.lastConfigChangeAt] : [];
+  const pod = (await marathon.pods()).find((each) => each.id === id);
+  return pod && isPodWorking(pod) ? [pod.spec.version] : [];
+}
+
+function isPodWorking(pod: PodStatus): boolean {
+  const { status, instances, spec, terminationHistory } = pod;
+  if (status !== 'STABLE' || !instances.some((each) => isCurrentInstance(pod, each))) return false;
+  return spec.containers.some(({ healthCheck }) => healthCheck) || !terminationHistory?.length;
 }
 
 /** Without health checks, an app in a crash loop has running tasks too, so none of them may have failed. */

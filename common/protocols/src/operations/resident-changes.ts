@@ -32,9 +32,9 @@ export interface ResidentEffects
   deployments(): Promise<DeploymentInfo[]>;
   queue(): Promise<ResidentState['queue']>;
   /** Sends a partial update of an app, or a pod's whole definition, with `force`. */
-  forceUpdate(workload: Workload, body: object): Promise<unknown>;
+  forceUpdate(workload: Workload, body: object): Promise<{ version: string }>;
   /** Sends `POST /v2/tasks/delete?scale=true&force=true`, which keeps the tasks' volumes. */
-  killAndScale(taskIds: readonly string[]): Promise<unknown>;
+  killAndScale(taskIds: readonly string[]): Promise<{ version: string }>;
 }
 
 export interface ResidentOptions {
@@ -45,6 +45,8 @@ export interface ResidentOptions {
   onWait?(ids: readonly string[]): void;
   /** Is called before an app or pod is scaled down. */
   onStop?(workload: Workload): void;
+  /** Is called with the version that such a scaling has made. */
+  onStopped?(id: string, version: string): void;
   /** Is called for a restart, or a pod with some healthy instances, whose stall no request prevents. */
   onStall?(workload: Workload): void;
 }
@@ -56,6 +58,8 @@ export interface ResidentChange {
   upgradedIds: readonly string[];
   /** A restart has no number of instances, and so wouldn't start those again that were scaled away. */
   isRestart?: boolean;
+  /** Whether the change only removes apps, or scales them to 0. It is the way out of any stall, and so is never refused. */
+  isEnding?: boolean;
 }
 
 /** The state of one call of `prepareResidents`. */
@@ -75,8 +79,8 @@ const firstLaunchMs = 5000;
 const lateStopMs = 15_000;
 
 /**
- * Waits until none of the change's instances with volumes is stopping, or between two tasks. It also scales away the instances that would stall
- * an upgrade, whose definition then starts them again on the same volumes.
+ * Waits until none of the change's instances with volumes is stopping, or between two tasks. It also scales away the
+ * instances that would stall an upgrade, whose definition then starts them again on the same volumes.
  * @returns the apps and pods that were scaled down, as they were before
  * @throws DevclusterError MARATHON_CONFLICT, after which the change must not be sent
  */
@@ -109,11 +113,17 @@ async function stopStallingInstances(run: Preparation, state: ResidentState): Pr
   run.signal?.throwIfAborted();
   run.onStop?.(workload);
   run.stopped.push(workload);
-  if (instances === 'all') await scaleResident(run.effects, workload, 0);
-  else await run.effects.killAndScale(instances.map(({ id }) => id));
+  const { version } = await (instances === 'all'
+    ? scaleResident(run.effects, workload, 0)
+    : run.effects.killAndScale(instances.map(({ id }) => id)));
+  run.onStopped?.(workload.id, version);
 }
 
-export function scaleResident(effects: ResidentEffects, workload: Workload, instances: number): Promise<unknown> {
+export function scaleResident(
+  effects: ResidentEffects,
+  workload: Workload,
+  instances: number,
+): Promise<{ version: string }> {
   const body = isPodStatus(workload)
     ? { ...workload.spec, scaling: { ...workload.spec.scaling, instances } }
     : completePartialUpdate(workload, { instances });
@@ -149,8 +159,28 @@ async function waitUntilSettled(run: Preparation): Promise<ResidentState[]> {
     intervalMs,
     ...(signal && { signal }),
   });
-  if (unsettled.length > 0) throw createUnsettledError(run, unsettled);
+  if (unsettled.length > 0 && !run.change.isEnding) throw createUnsettledError(run, unsettled);
+  assertNoNewDeployment(run, initial.states[0]?.deployments ?? [], states[0]?.deployments ?? []);
   return states;
+}
+
+/** The caller has only decided to cancel the deployments that it knew before the wait. */
+function assertNoNewDeployment(
+  run: Preparation,
+  before: readonly DeploymentInfo[],
+  now: readonly DeploymentInfo[],
+): void {
+  const ids = now
+    .filter(({ id }) => !before.some((each) => each.id === id))
+    .flatMap(listAffectedIds)
+    .filter((id) => run.change.startingIds.includes(id));
+  if (ids.length > 0)
+    throw createRefusal(
+      run,
+      ids,
+      `another deployment of ${ids.join(', ')} has begun meanwhile`,
+      'Look at its history, and try again.',
+    );
 }
 
 async function isUnsettled(run: Preparation, state: ResidentState): Promise<boolean> {
@@ -195,18 +225,19 @@ function findLongestStopMs(workload: Workload): number {
   return Math.max(entryGraceMs, ...seconds.map((each) => each * 1000)) + lateStopMs;
 }
 
-function createUnsettledError({ stopped }: Preparation, unsettled: readonly ResidentState[]): DevclusterError {
+function createUnsettledError(run: Preparation, unsettled: readonly ResidentState[]): DevclusterError {
   const reasons = unsettled.map(
     (state) => `${state.workload.id} ${isBetweenTasks(state) ? 'waits for its next task' : 'may still be stopping'}`,
   );
-  const message = `The change wasn't sent: ${reasons.join(', ')}, and Marathon would start it on new, empty volumes`;
+  const hint = unsettled.some(isBetweenTasks)
+    ? "Marathon only keeps its volumes if that task is launched, so start its node, or make that node meet the app's constraints, and try again. Scaling it to 0 first would abandon its data."
+    : 'Check that the node with its data is up, and try again. If its upgrade has stalled, first scale it to 0, which keeps its data.';
+  const ids = unsettled.map(({ workload }) => workload.id);
+  return createRefusal(run, ids, `${reasons.join(', ')}, and Marathon would start it on new, empty volumes`, hint);
+}
+
+function createRefusal({ stopped }: Preparation, apps: string[], reason: string, hint: string): DevclusterError {
   const scaled = stopped.map(({ id }) => `${id} is left without the instances that weren't healthy.`);
-  // Scaling to 0 would abandon the volumes of an instance that waits for its task.
-  const wayOut = unsettled.some(isBetweenTasks)
-    ? ''
-    : ' If its upgrade has stalled, first scale it to 0, which keeps its data.';
-  return new DevclusterError('conflict', 'MARATHON_CONFLICT', [message, ...scaled].join('\n'), {
-    hint: `Check that the node with its data is up, and try again.${wayOut}`,
-    details: { apps: unsettled.map(({ workload }) => workload.id) },
-  });
+  const message = [`The change wasn't sent: ${reason}`, ...scaled].join('\n');
+  return new DevclusterError('conflict', 'MARATHON_CONFLICT', message, { hint, details: { apps } });
 }

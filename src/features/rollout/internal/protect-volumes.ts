@@ -63,9 +63,10 @@ async function describeChange(
   state: ChangeState,
 ): Promise<ResidentChange> {
   const residentIds = [...state.apps.values()].filter(declaresPersistentVolume).map(({ id }) => id);
-  const { locks } = await findLocks(marathon, request, state);
+  const { locks, changes } = await findLocks(marathon, request, state);
   const lockedIds = locks.flatMap(listAffectedIds).filter((id) => !state.apps.has(id) || residentIds.includes(id));
-  if (residentIds.length === 0) return { startingIds: lockedIds, upgradedIds: [] };
+  const isEnding = locks.length > 0 && changes.every(({ instances }) => instances.after === 0);
+  if (residentIds.length === 0) return { startingIds: lockedIds, upgradedIds: [], isEnding };
   const { planRequest } = await import('./request-actions.ts');
   const actions = (await planRequest(marathon, request, state.apps)).filter(
     ({ id, kind }) => kind !== 'keep' && residentIds.includes(id),
@@ -73,7 +74,7 @@ async function describeChange(
   const endingIds = actions.filter(({ instances }) => instances.after === 0).map(({ id }) => id);
   const startingIds = [...actions.map(({ id }) => id), ...lockedIds].filter((id) => !endingIds.includes(id));
   const upgradedIds = actions.filter(({ kind }) => kind === 'replace').map(({ id }) => id);
-  return { startingIds, upgradedIds, isRestart: request.kind === 'restartApp' };
+  return { startingIds, upgradedIds, isEnding, isRestart: request.kind === 'restartApp' };
 }
 
 /** Every other request has whole definitions. */

@@ -79,6 +79,11 @@ export function createTimeToStop(
             interruptMessages.push(message);
             context.interruptMessages?.add(message);
           },
+          // No later rollback may return to this number of instances.
+          onStopped: (id, version) =>
+            destination.failedVersions?.record(version, {
+              [id]: "its instances weren't healthy, and were stopped for the next change",
+            }),
           onStall: (workload) => context.progress.warn(describeUnhealthyStall(workload)),
         });
         for (const message of interruptMessages) context.interruptMessages?.delete(message);

@@ -161,6 +161,27 @@ describe('a forced upgrade', () => {
     expect(await submit(created)).toEqual(['TASK_RUNNING', 'TASK_KILLED', 'patch to 0', put]);
   });
 
+  it('is refused if another deployment has begun during the wait', async () => {
+    const created = createMarathon({ tasks: ['old'] });
+    const rival = createMarathon({ tasks: ['sick'] }).marathon;
+    const [first] = await rival.deployments();
+    const [replaced] = await rival.workloads();
+    const onWait = () => {
+      [deployments, app] = [[{ ...first!, id: 'rival' }], replaced!];
+    };
+    let deployments = [first!];
+    let app = (await created.marathon.workloads())[0]!;
+    const marathon = { ...created.marathon, deployments: async () => deployments, workloads: async () => [app] };
+    const submission = submitOnce(
+      marathon,
+      created.fix,
+      { force: true },
+      { waitForVolumes: (wait) => wait({ onWait }) },
+    );
+    await expect(submission).rejects.toThrow('another deployment of /db, /web has begun meanwhile');
+    expect(created.log).toEqual([]);
+  });
+
   it('starts the stopped instances again if Marathon refuses it', async () => {
     const created = createMarathon({ tasks: ['sick'] });
     created.marathon.putApp = () => Promise.reject(new DevclusterError('usage', 'BAD_APP_ID', 'invalid'));
@@ -187,6 +208,12 @@ it.each<[string, Scenario, ChangeRequest, string[]]>([
     { tasks: ['old'] },
     { kind: 'putApp', app: { id: '/web', cmd: 'other' } },
     [stopping],
+  ],
+  [
+    "another app's removal is sent although the stop never ends",
+    { tasks: ['old'] },
+    { kind: 'removeApp', id: '/web' },
+    ['remove'],
   ],
   [
     'an update gets back the instances that were stopped for it',
