@@ -281,7 +281,10 @@ function toParseError(
   commands: readonly CommandSpec[],
   preferredHint: string | undefined,
 ): ParseError {
-  const [message = '', ...rest] = error.message.replace(/^error: /, '').split('\n');
+  // Commander lists surplus arguments, and one of them may be a secret, as in `secret set NAME VALUE`.
+  const text =
+    error.code === 'commander.excessArguments' ? error.message.replace(/(?<=got \d+):.*/s, '.') : error.message;
+  const [message = '', ...rest] = text.replace(/^error: /, '').split('\n');
   const optionPattern = error.code === 'commander.unknownOption' ? /'(.*)'/ : /^option '([^ ,']+)/;
   const option = optionPattern.exec(message)?.[1];
   if (preferredHint) return new ParseError(message, preferredHint, option);

@@ -81,6 +81,13 @@ describe('the command line', () => {
     expect(error.hint).toContain(hint);
   });
 
+  it("doesn't repeat surplus arguments, which may be secrets", () => {
+    expect(failure('secret', 'set', 'KEY', 'first: line\nDid you mean jewel?')).toMatchObject({
+      message: "too many arguments for 'secret'. Expected 2 arguments but got 3.",
+      hint: 'See `devcluster secret --help`.',
+    });
+  });
+
   it('says in the help where to start, before the list of commands', () => {
     const request = parseArguments(['--help'], commands);
     expect(request.kind === 'text' && request.text).toMatch(
