@@ -221,7 +221,7 @@ describe("an app's life", () => {
     });
     const history = await workspace.run('history', '/mall/api', '--json').json<{ stopped?: true }[]>();
     expect(history.map(({ stopped }) => stopped)).toEqual([undefined, true, undefined]);
-    expect((await workspace.run('rollback', '/mall/api')).stderr).toContain('has no other version');
+    expect((await workspace.run('rollback', '/mall/api')).stderr).toContain('has no other definition');
 
     const failure = async (...args: string[]) => JSON.parse((await workspace.run(...args, '--json')).stdout).error;
     expect(await failure('start', '/mall/off')).toMatchObject({ code: 'NO_EARLIER_INSTANCES' });

@@ -5,7 +5,7 @@ import { buildAppPath } from '#protocols/marathon/id-routes';
 import { showKillingParameter } from '#protocols/marathon/killing';
 import type { PodStatus } from '#protocols/marathon/pods';
 import { withoutStaleHealth } from '#protocols/marathon/stale-health';
-import type { AppInfo } from '#protocols/marathon/types';
+import type { AppInfo, DeploymentResult } from '#protocols/marathon/types';
 import { countDesiredInstances, isPodStatus } from '#protocols/marathon/workload';
 import { type UpgradeEffects, wipeFailedUpgrades } from '#protocols/operations/failed-upgrades';
 import {
@@ -40,7 +40,7 @@ const upgradeEffects: UpgradeEffects = {
   wipeTasks: (ids) => sendChangeCall({ method: 'POST', path: 'marathon/v2/tasks/delete?wipe=true', body: { ids } }),
 };
 
-const sendScaling = (call: ChangeCall) => sendChangeCall(call) as Promise<{ version: string }>;
+const sendScaling = (call: ChangeCall) => sendChangeCall(call) as Promise<DeploymentResult>;
 
 const residentEffects: ResidentEffects = {
   versions: (id) => readVersions(id, false),

@@ -3,6 +3,7 @@ import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
 import type { MarathonClient } from '../../clients/marathon.ts';
 import type { OperationContext } from '../context.ts';
+import { readInstanceCount } from '../definitions/definition.ts';
 import { readLiveVersion } from '../definitions/live-fields.ts';
 import { toAppDefinition } from '../definitions/responses.ts';
 import type { WorkloadDefinition } from '../definitions/shape.ts';
@@ -39,12 +40,13 @@ export async function planRollback(
     progress.warn(
       `${to} matches several versions. ${id} gets ${ambiguity.selected}. For ${ambiguity.other}, pass --to ${ambiguity.otherVersion}`,
     );
-  if (to === undefined && current.instances === 0)
+  const instances = readInstanceCount(restored);
+  if (to === undefined && instances === 0)
     progress.warn(
       adaptCommands`${id} has 0 instances, which a rollback keeps. \`devcluster scale ${id} 1\` starts it.`,
     );
   const stored = await marathon.version(id, version);
-  const scaled = to === undefined ? scaleTo(stored, current.instances) : stored;
+  const scaled = to === undefined ? scaleTo(stored, instances) : stored;
   const desired = await replaceOutdatedRole(marathon, scaled, current);
   const live = readLiveVersion(desired);
   if (live)

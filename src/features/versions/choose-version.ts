@@ -32,6 +32,8 @@ export interface VersionChoice {
 }
 
 export const unfinishedUpgradeText = "its upgrade didn't finish";
+/** What the record of failures says of a version that has only scaled an app down before its next change. */
+export const interimStopText = "its instances weren't healthy, and were stopped for the next change";
 
 export function chooseVersion(history: History, goal: RestoreGoal): VersionChoice {
   const current = definitionOf(history.workload);
@@ -39,11 +41,13 @@ export function chooseVersion(history: History, goal: RestoreGoal): VersionChoic
     goal.kind === 'undo'
       ? history.versions.filter(({ version }) => version <= goal.replaced)
       : listRollbackCandidates(history);
+  // An interrupted command may have left the app stopped.
+  const instances = readInstanceCount(history.versions.find(({ version }) => version <= current.version) ?? current);
   const skipped: VersionChoice['skipped'] = [];
   for (const candidate of candidates) {
     const failure = findFailure(history, candidate);
     if (failure === undefined)
-      return { restored: goal.kind === 'undo' ? candidate : scaleTo(candidate, readInstanceCount(current)), skipped };
+      return { restored: goal.kind === 'undo' ? candidate : scaleTo(candidate, instances), skipped };
     // A scaling has the failure of the version before it, which is named once.
     if (skipped.at(-1)?.failure === failure && isScalingOf(history, skipped.at(-1)!.version, candidate)) skipped.pop();
     skipped.push({ version: candidate.version, failure });

@@ -12,7 +12,7 @@ import { imagesOf } from '../definitions/shape.ts';
 import { describeEnd } from '../diagnosis/task-end.ts';
 import { findPod, readApp } from '../tasks/find-workload.ts';
 import { workloadKinds } from '../tasks/resolve-id.ts';
-import { chooseVersion, type RestoreGoal, type VersionChoice } from './choose-version.ts';
+import { chooseVersion, interimStopText, type RestoreGoal, type VersionChoice } from './choose-version.ts';
 import { type CommitAlias, listAliases, readCodeVersions } from './commit-aliases.ts';
 import { isOwnLabel } from './difference-text.ts';
 import { compareApp, type Difference } from './differences.ts';
@@ -188,7 +188,7 @@ export async function fetchStoredVersions(
 
 /**
  * Reads from the activity log why versions failed, and which were only intermediate steps of a restore. Only the
- * embedded Marathon records either. For another one, the failures are those that commands have seen.
+ * embedded Marathon records either. For another one, they are those that commands have recorded.
  */
 async function fetchVersionOutcomes(marathon: VersionReader, id: string) {
   const { entries = [] } = (await marathon.activity({ app: id })) ?? {};
@@ -205,7 +205,11 @@ async function fetchVersionOutcomes(marathon: VersionReader, id: string) {
     if (failure) return describeEnd(failure);
     return seenFailures.find(({ version }) => version === configVersion || version === app.version)?.failure;
   };
-  return { failureOf, interimVersions: new Set(changes.map(({ interimVersion }) => interimVersion)) };
+  const interimVersions = new Set([
+    ...changes.map(({ interimVersion }) => interimVersion),
+    ...seenFailures.filter(({ failure }) => failure === interimStopText).map(({ version }) => version),
+  ]);
+  return { failureOf, interimVersions };
 }
 
 async function sortedVersions(marathon: VersionReader, id: string): Promise<string[]> {

@@ -98,18 +98,22 @@ function countReadyInstances(state: ResidentState): number {
 const safeDelaySeconds = 3;
 
 /** Whether an instance that has volumes waits for its next task, so that an upgrade must not stop it now. */
-export function isBetweenTasks({ workload, queue, info }: ResidentState): boolean {
+export function isBetweenTasks(state: ResidentState): boolean {
+  const { workload, info } = state;
   const users = listVolumeUsers(workload);
   if (info.buildref === 'embedded' || users.length >= countDesiredInstances(workload)) return false;
   const ended = listInstances(workload).filter(({ id }) => !users.some((each) => each.id === id));
-  const item = queue.find((each) => ('app' in each ? each.app : each.pod).id === workload.id);
   // An instance that has crashed can be stopped, as long as its launch is delayed.
-  const isDelayed = (item?.delay?.timeLeftSeconds ?? 0) >= safeDelaySeconds;
+  const isDelayed = (findQueueItem(state)?.delay?.timeLeftSeconds ?? 0) >= safeDelaySeconds;
   const hasCrashed = ({ id, state }: WorkloadInstance) =>
     isPodStatus(workload)
       ? state !== 'TASK_KILLED'
       : workload.lastTaskFailure?.taskId === id && workload.lastTaskFailure.version === workload.version;
   return ended.length > 0 && !(isDelayed && ended.some(hasCrashed));
+}
+
+export function findQueueItem({ workload, queue }: ResidentState): QueueItem | QueuePodItem | undefined {
+  return queue.find((each) => ('app' in each ? each.app : each.pod).id === workload.id);
 }
 
 export function isWorking({ tasks }: WorkloadInstance): boolean {

@@ -8,6 +8,7 @@ import { completePartialUpdate } from '../marathon/definition/partial-update.ts'
 import type { PodJson } from '../marathon/pods.ts';
 import type { MarathonReader } from '../marathon/reader.ts';
 import {
+  findQueueItem,
   findStallingInstances,
   isBetweenTasks,
   listOldInstances,
@@ -15,9 +16,10 @@ import {
   type ResidentState,
   type UpgradeOrigin,
 } from '../marathon/resident-upgrade.ts';
-import type { AppJson, DeploymentInfo, MarathonInfo } from '../marathon/types.ts';
+import type { AppJson, DeploymentInfo, DeploymentResult, MarathonInfo } from '../marathon/types.ts';
 import { listVolumeUsers } from '../marathon/volume-users.ts';
 import {
+  countDesiredInstances,
   declaresPersistentVolume,
   definitionOf,
   isPodStatus,
@@ -32,9 +34,9 @@ export interface ResidentEffects
   deployments(): Promise<DeploymentInfo[]>;
   queue(): Promise<ResidentState['queue']>;
   /** Sends a partial update of an app, or a pod's whole definition, with `force`. */
-  forceUpdate(workload: Workload, body: object): Promise<{ version: string }>;
+  forceUpdate(workload: Workload, body: object): Promise<DeploymentResult>;
   /** Sends `POST /v2/tasks/delete?scale=true&force=true`, which keeps the tasks' volumes. */
-  killAndScale(taskIds: readonly string[]): Promise<{ version: string }>;
+  killAndScale(taskIds: readonly string[]): Promise<DeploymentResult>;
 }
 
 export interface ResidentOptions {
@@ -45,8 +47,8 @@ export interface ResidentOptions {
   onWait?(ids: readonly string[]): void;
   /** Is called before an app or pod is scaled down. */
   onStop?(workload: Workload): void;
-  /** Is called with the version that such a scaling has made. */
-  onStopped?(id: string, version: string): void;
+  /** Is called with the deployment of such a scaling. */
+  onStopped?(id: string, scaling: DeploymentResult): void;
   /** Is called for a restart, or a pod with some healthy instances, whose stall no request prevents. */
   onStall?(workload: Workload): void;
 }
@@ -70,6 +72,10 @@ interface Preparation extends ResidentOptions {
   origins: Map<string, UpgradeOrigin>;
   /** The apps and pods that were scaled down, as they were before. */
   stopped: Workload[];
+  /** The numbers of instances that they were scaled down to, by their ids. */
+  remaining: Map<string, number>;
+  /** Since when an app or pod has lacked a task without being in the launch queue, by its id. */
+  unqueuedSince: Map<string, number>;
   startedAt: number;
 }
 
@@ -96,6 +102,8 @@ export async function prepareResidents(
     change,
     origins: new Map(),
     stopped: [],
+    remaining: new Map(),
+    unqueuedSince: new Map(),
     startedAt: performance.now(),
   };
   // The first forced request cancels a deployment that several apps may share, so all are waited for before it.
@@ -113,17 +121,18 @@ async function stopStallingInstances(run: Preparation, state: ResidentState): Pr
   run.signal?.throwIfAborted();
   run.onStop?.(workload);
   run.stopped.push(workload);
-  const { version } = await (instances === 'all'
+  run.remaining.set(workload.id, instances === 'all' ? 0 : countDesiredInstances(workload) - instances.length);
+  const scaling = await (instances === 'all'
     ? scaleResident(run.effects, workload, 0)
     : run.effects.killAndScale(instances.map(({ id }) => id)));
-  run.onStopped?.(workload.id, version);
+  run.onStopped?.(workload.id, scaling);
 }
 
 export function scaleResident(
   effects: ResidentEffects,
   workload: Workload,
   instances: number,
-): Promise<{ version: string }> {
+): Promise<DeploymentResult> {
   const body = isPodStatus(workload)
     ? { ...workload.spec, scaling: { ...workload.spec.scaling, instances } }
     : completePartialUpdate(workload, { instances });
@@ -145,6 +154,7 @@ async function waitUntilSettled(run: Preparation): Promise<ResidentState[]> {
   const { deadline = Number.POSITIVE_INFINITY, signal } = run;
   const read = async () => {
     const states = await readResidents(run);
+    assertStillScaledDown(run, states);
     const results = await Promise.all(states.map((state) => isUnsettled(run, state)));
     return { states, unsettled: states.filter((_, i) => results[i]) };
   };
@@ -174,13 +184,21 @@ function assertNoNewDeployment(
     .filter(({ id }) => !before.some((each) => each.id === id))
     .flatMap(listAffectedIds)
     .filter((id) => run.change.startingIds.includes(id));
-  if (ids.length > 0)
-    throw createRefusal(
-      run,
-      ids,
-      `another deployment of ${ids.join(', ')} has begun meanwhile`,
-      'Look at its history, and try again.',
-    );
+  if (ids.length > 0) throw createOvertakenError(run.stopped, ids);
+}
+
+/** Another command that has waited for the same stop may send its definition first. */
+function assertStillScaledDown({ remaining, stopped }: Preparation, states: readonly ResidentState[]): void {
+  const ids = states
+    .filter(({ workload }) => countDesiredInstances(workload) > (remaining.get(workload.id) ?? Infinity))
+    .map(({ workload }) => workload.id);
+  const stillStopped = stopped.filter(({ id }) => !ids.includes(id));
+  if (ids.length > 0) throw createOvertakenError(stillStopped, ids);
+}
+
+function createOvertakenError(stopped: readonly Workload[], ids: string[]): DevclusterError {
+  const reason = `another deployment of ${ids.join(', ')} has begun meanwhile`;
+  return createRefusal(stopped, ids, reason, 'Look at its history, and try again.');
 }
 
 async function isUnsettled(run: Preparation, state: ResidentState): Promise<boolean> {
@@ -194,7 +212,7 @@ async function isUnsettled(run: Preparation, state: ResidentState): Promise<bool
     );
     if (hasNewTask || deployments.some((each) => listAffectedIds(each).includes(id))) return true;
   } else if (run.change.upgradedIds.includes(id)) {
-    if (isBetweenTasks(state)) return true;
+    if (awaitsLaunch(run, state)) return true;
     // Scaling to 0 starts nothing. An app that has never had a task gets a moment for its launch, which a stop would disturb.
     if (!run.change.isRestart && findStallingInstances(state) === 'all')
       return listInstances(workload).length === 0 && performance.now() - run.startedAt < firstLaunchMs;
@@ -202,6 +220,18 @@ async function isUnsettled(run: Preparation, state: ResidentState): Promise<bool
   if (listOldInstances(state).length === 0) return mayBeStopping(state, { previous: undefined, oldVersions: [] });
   if (!run.origins.has(id + version)) run.origins.set(id + version, await readOrigin(run.effects, state));
   return mayBeStopping(state, run.origins.get(id + version)!);
+}
+
+/** Marathon queues a launch right after a task's end. If it doesn't, the upgrade has stalled, and a change can free it. */
+function awaitsLaunch({ unqueuedSince }: Preparation, state: ResidentState): boolean {
+  const { id } = state.workload;
+  const isBetween = isBetweenTasks(state);
+  if (!isBetween || findQueueItem(state)?.count) {
+    unqueuedSince.delete(id);
+    return isBetween;
+  }
+  if (!unqueuedSince.has(id)) unqueuedSince.set(id, performance.now());
+  return performance.now() - unqueuedSince.get(id)! < firstLaunchMs;
 }
 
 async function readOrigin(effects: ResidentEffects, state: ResidentState): Promise<UpgradeOrigin> {
@@ -226,17 +256,23 @@ function findLongestStopMs(workload: Workload): number {
 }
 
 function createUnsettledError(run: Preparation, unsettled: readonly ResidentState[]): DevclusterError {
+  const isQueued = (state: ResidentState) => isBetweenTasks(state) && Boolean(findQueueItem(state)?.count);
   const reasons = unsettled.map(
-    (state) => `${state.workload.id} ${isBetweenTasks(state) ? 'waits for its next task' : 'may still be stopping'}`,
+    (state) => `${state.workload.id} ${isQueued(state) ? 'waits for its next task' : 'may still be stopping'}`,
   );
-  const hint = unsettled.some(isBetweenTasks)
+  const hint = unsettled.some(isQueued)
     ? "Marathon only keeps its volumes if that task is launched, so start its node, or make that node meet the app's constraints, and try again. Scaling it to 0 first would abandon its data."
     : 'Check that the node with its data is up, and try again. If its upgrade has stalled, first scale it to 0, which keeps its data.';
   const ids = unsettled.map(({ workload }) => workload.id);
-  return createRefusal(run, ids, `${reasons.join(', ')}, and Marathon would start it on new, empty volumes`, hint);
+  return createRefusal(
+    run.stopped,
+    ids,
+    `${reasons.join(', ')}, and Marathon would start it on new, empty volumes`,
+    hint,
+  );
 }
 
-function createRefusal({ stopped }: Preparation, apps: string[], reason: string, hint: string): DevclusterError {
+function createRefusal(stopped: readonly Workload[], apps: string[], reason: string, hint: string): DevclusterError {
   const scaled = stopped.map(({ id }) => `${id} is left without the instances that weren't healthy.`);
   const message = [`The change wasn't sent: ${reason}`, ...scaled].join('\n');
   return new DevclusterError('conflict', 'MARATHON_CONFLICT', message, { hint, details: { apps } });

@@ -1,11 +1,13 @@
 // The rule for every change that a command sends to the user's own cluster: tasks with volumes get the time to write
 // their data. It decides from what `submitOnce` has read anyway, so other changes cost no request.
 
+import { countDesiredInstances } from '#protocols/marathon/workload';
 import { adaptCommands } from '#support/command-lines';
 import type { OperationContext } from '../../context.ts';
 import { declaredVolumes } from '../../definitions/volumes.ts';
 import { describeUnhealthyStall } from '../../diagnosis/stalled-upgrades.ts';
 import type { Destination } from '../../targets/destination.ts';
+import { interimStopText } from '../../versions/choose-version.ts';
 import type { PlannedStop, StopGrant } from '../../volumes/stop-grant.ts';
 import { type StopTimer, startStopTimer } from '../../volumes/stop-timer.ts';
 import type { BeforeSend, SubmitLimits } from '../submit-once.ts';
@@ -73,17 +75,18 @@ export function createTimeToStop(
         const result = await wait({
           onWait: (ids) =>
             begin(`${ids.join(', ')}: waiting until Marathon has stopped or started its task, to keep its volumes`),
-          onStop({ id }) {
+          onStop(workload) {
+            const { id } = workload;
             begin(`${id}: stopping what isn't healthy first, since Marathon won't replace it; its volumes stay`);
-            const message = adaptCommands`${id} is left with fewer instances, and keeps its data. Deploy it again, or run \`devcluster scale\`.`;
+            const message = adaptCommands`${id} is left with fewer instances than its ${countDesiredInstances(workload)}, and keeps its data. \`devcluster rollback ${id}\` or deploying its definition brings them back.`;
             interruptMessages.push(message);
             context.interruptMessages?.add(message);
           },
-          // No later rollback may return to this number of instances.
-          onStopped: (id, version) =>
-            destination.failedVersions?.record(version, {
-              [id]: "its instances weren't healthy, and were stopped for the next change",
-            }),
+          // If this command ends here, the next one may replace the scaling, and no rollback takes its number of instances.
+          onStopped(id, { deploymentId, version }) {
+            destination.ownDeployments.begin(deploymentId);
+            destination.failedVersions?.record(version, { [id]: interimStopText });
+          },
           onStall: (workload) => context.progress.warn(describeUnhealthyStall(workload)),
         });
         for (const message of interruptMessages) context.interruptMessages?.delete(message);

@@ -38,6 +38,7 @@ interface Scenario {
   isUpgrading?: boolean;
   protocol?: string;
   delaySeconds?: number;
+  queued?: number;
   buildref?: string;
 }
 
@@ -69,7 +70,9 @@ function createMarathon({ tasks: names, instances = names.length, isUpgrading = 
     leader: async () => undefined,
     info: async () => ({ version: '1.11.24', buildref: scenario.buildref ?? '9ee9f3ceb' }),
     deployments: async () => deployments,
-    queue: async () => [{ app: { id }, delay: { timeLeftSeconds: scenario.delaySeconds ?? 0 } }],
+    queue: async () => [
+      { app: { id }, count: scenario.queued ?? 1, delay: { timeLeftSeconds: scenario.delaySeconds ?? 0 } },
+    ],
     app: async (wanted) => (wanted === id ? read() : { id: wanted, cmd: 'web', instances: 1 }),
     workloads: async () => [read()],
     versions: async () => [v2, v1],
@@ -142,6 +145,12 @@ describe('a forced upgrade', () => {
       ['patch to 0', put],
     ],
     ['stops only the unhealthy one of three', { tasks: ['sick', 'old', 'old'] }, ['scale away sick-0', put]],
+    ['is sent if the upgrade has stalled without queueing a launch', { tasks: ['killed', 'old'], queued: 0 }, [put]],
+    [
+      'is refused after such a stall if a new task has been ready',
+      { tasks: ['ready', 'killed', 'old', 'old'], queued: 0 },
+      [stopping],
+    ],
     ['stops no task for which a new leader has no results', { tasks: ['starting'], isUpgrading: false }, [put]],
     ['stops nothing on the embedded Marathon', { tasks: ['sick'], buildref: 'embedded' }, [put]],
   ])('%s', async (_, scenario, expected) => {
@@ -180,6 +189,16 @@ describe('a forced upgrade', () => {
     );
     await expect(submission).rejects.toThrow('another deployment of /db, /web has begun meanwhile');
     expect(created.log).toEqual([]);
+  });
+
+  it('is refused at once if another command has started the stopped instances', async () => {
+    const created = createMarathon({ tasks: ['sick'] });
+    // The rival's app still has its instance after the scaling.
+    created.marathon.workloads = createMarathon({ tasks: ['sick'] }).marathon.workloads;
+    expect(await submit(created)).toEqual([
+      'patch to 0',
+      "The change wasn't sent: another deployment of /db has begun meanwhile",
+    ]);
   });
 
   it('starts the stopped instances again if Marathon refuses it', async () => {

@@ -1,8 +1,14 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { AppJson } from '#protocols/marathon/types';
-import { chooseVersion, type History, type RestoreGoal } from '../../../../src/features/versions/choose-version.ts';
-import { buildAppInfo } from '../../../support/builders.ts';
+import {
+  chooseVersion,
+  type History,
+  interimStopText,
+  type RestoreGoal,
+} from '../../../../src/features/versions/choose-version.ts';
+import { findPreviousVersion } from '../../../../src/features/versions/history.ts';
+import { buildAppInfo, buildMarathonClient } from '../../../support/builders.ts';
 
 const toVersion = (index: number) => new Date(1000 * index).toISOString();
 
@@ -44,6 +50,18 @@ describe('a rollback', () => {
     ['finds nothing if all others have failed', 'a1! b1', undefined],
   ])('%s', (_, words, expected) => {
     expect(choose(createHistory(words))).toBe(expected);
+  });
+
+  it('takes the number of instances from before a stop that was meant for a moment', async () => {
+    const { workload, versions } = createHistory('a2 b2 b0');
+    const marathon = buildMarathonClient({
+      versions: async () => versions.map(({ version }) => version),
+      version: async (_, wanted) => versions.find(({ version }) => version === wanted),
+      activity: async () => undefined,
+    });
+    const listSeenFailures = () => [{ version: toVersion(2), failure: interimStopText }];
+    const { restored } = await findPreviousVersion({ ...marathon, listSeenFailures }, workload);
+    expect(restored).toMatchObject({ cmd: 'a', instances: 2 });
   });
 
   it('passes over an upgrade that has left the tasks before it running', () => {
