@@ -54,19 +54,21 @@ describe.skipIf(noBrowser)('rollbacks in the console', () => {
     return list.getByRole('listitem').allTextContents();
   }
 
-  it('disables Roll back for the only version, and warns of a return to 0 instances', async () => {
+  it('disables Roll back for the only definition, and warns of a restore of 0 instances', async () => {
     await send('PUT', 'apps/scaled', { ...sleeper, instances: 0 });
     const page = await visit('/scaled');
     const button = page.getByRole('button', { name: 'Roll back', disabled: true });
     expect(await button.getAttribute('title')).toContain('There is nothing to go back to');
 
     await send('PUT', 'apps/scaled', { instances: 1 });
-    await page.getByRole('button', { name: 'Roll back', disabled: false }).click();
+    await page.goto(`${url}/#/apps/%2Fscaled/versions`);
+    await page.getByRole('list', { name: 'Versions' }).getByRole('button').nth(1).click();
+    await page.getByRole('button', { name: 'Restore version…' }).click();
     const dialog = page.getByRole('dialog');
     expect(await listChanges(dialog)).toEqual(['instances: 1 → 0']);
     await dialog.getByText('all instances will be stopped').waitFor();
     expect(await barriers(page)).toEqual([]);
-    await dialog.getByRole('button', { name: 'Roll back' }).click();
+    await dialog.getByRole('button', { name: 'Restore' }).click();
     await page.getByRole('button', { name: 'Start', exact: true }).waitFor();
   });
 

@@ -93,13 +93,14 @@ async function sendPastOwnLocks({ id, effect, path, ...call }: WorkloadChange, f
 }
 
 async function describeResidentChange(id: string, effect: ComparableChange): Promise<ResidentChange> {
-  const current = effect.kind.startsWith('remove') ? undefined : (await readDefinitions([id])).get(id);
+  const current = (await readDefinitions([id])).get(id);
   if (!current) return { startingIds: [], upgradedIds: [], isEnding: effect.kind.startsWith('remove') };
   const [[, next] = []] = listExpectations(effect, new Map([[id, current]]));
   const restarts = effect.kind === 'restartApp';
   const { kind, instances } = predictAction(current, next, restarts);
-  const isEnding = instances.after === 0;
-  const startingIds = declaresPersistentVolume(current) && kind !== 'keep' && !isEnding ? [id] : [];
+  const isResident = declaresPersistentVolume(current);
+  const isEnding = isResident && instances.after === 0;
+  const startingIds = isResident && kind !== 'keep' && !isEnding ? [id] : [];
   return { startingIds, upgradedIds: kind === 'replace' ? startingIds : [], isRestart: restarts, isEnding };
 }
 

@@ -137,8 +137,10 @@ async function restoreApps(deploymentId: string, changes: readonly Reversal[]): 
   const otherIds = (deployment ? listAffectedIds(deployment) : []).filter((id) => !ids.includes(id));
   const upgradedIds = listIds(({ kind }) => kind === 'replace');
   await keepHealthyTasks([...upgradedIds, ...otherIds]);
-  const startingIds = [...listIds(({ instances }) => instances.after > 0), ...otherIds];
-  return sendKeepingVolumes({ startingIds, upgradedIds }, () =>
+  const startingIds = [...listIds(({ kind }) => kind !== 'remove'), ...otherIds];
+  // A return to 0 instances would abandon the volume of an instance that waits for its launch.
+  const stoppedIds = listIds(({ instances }) => instances.after === 0);
+  return sendKeepingVolumes({ startingIds, upgradedIds: [...upgradedIds, ...stoppedIds] }, () =>
     submitOnce({
       name: 'undoing the deployment',
       method: 'PUT',

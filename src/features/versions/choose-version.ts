@@ -42,7 +42,8 @@ export function chooseVersion(history: History, goal: RestoreGoal): VersionChoic
       ? history.versions.filter(({ version }) => version <= goal.replaced)
       : listRollbackCandidates(history);
   // An interrupted command may have left the app stopped.
-  const instances = readInstanceCount(history.versions.find(({ version }) => version <= current.version) ?? current);
+  const beforeStop = history.versions.find(({ version }) => version <= current.version) ?? current;
+  const instances = Math.max(readInstanceCount(current), readInstanceCount(beforeStop));
   const skipped: VersionChoice['skipped'] = [];
   for (const candidate of candidates) {
     const failure = findFailure(history, candidate);

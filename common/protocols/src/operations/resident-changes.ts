@@ -56,11 +56,11 @@ export interface ResidentOptions {
 export interface ResidentChange {
   /** The apps and pods that may get new instances, including those whose deployment the change cancels. */
   startingIds: readonly string[];
-  /** Those of them whose instances are replaced. */
+  /** Those of them whose instances are replaced, or all stopped. */
   upgradedIds: readonly string[];
   /** A restart has no number of instances, and so wouldn't start those again that were scaled away. */
   isRestart?: boolean;
-  /** Whether the change only removes apps, or scales them to 0. It is the way out of any stall, and so is never refused. */
+  /** Whether the change removes an app with volumes or scales it to 0, and starts nothing. That way out is never refused. */
   isEnding?: boolean;
 }
 

@@ -65,15 +65,20 @@ async function describeChange(
   const residentIds = [...state.apps.values()].filter(declaresPersistentVolume).map(({ id }) => id);
   const { locks, changes } = await findLocks(marathon, request, state);
   const lockedIds = locks.flatMap(listAffectedIds).filter((id) => !state.apps.has(id) || residentIds.includes(id));
-  const isEnding = locks.length > 0 && changes.every(({ instances }) => instances.after === 0);
-  if (residentIds.length === 0) return { startingIds: lockedIds, upgradedIds: [], isEnding };
+  if (residentIds.length === 0) return { startingIds: lockedIds, upgradedIds: [] };
   const { planRequest } = await import('./request-actions.ts');
   const actions = (await planRequest(marathon, request, state.apps)).filter(
     ({ id, kind }) => kind !== 'keep' && residentIds.includes(id),
   );
-  const endingIds = actions.filter(({ instances }) => instances.after === 0).map(({ id }) => id);
+  // A scaling to 0 abandons the volume of an instance that waits for its launch, which only the user may ask for.
+  const isRollback = request.options?.purpose === 'rollback';
+  const ending = actions.filter(({ kind, instances }) => (isRollback ? kind === 'remove' : instances.after === 0));
+  const endingIds = ending.map(({ id }) => id);
+  const isEnding = ending.length > 0 && changes.every(({ instances }) => instances.after === 0);
   const startingIds = [...actions.map(({ id }) => id), ...lockedIds].filter((id) => !endingIds.includes(id));
-  const upgradedIds = actions.filter(({ kind }) => kind === 'replace').map(({ id }) => id);
+  const upgradedIds = actions
+    .filter(({ kind, instances }) => kind === 'replace' || instances.after === 0)
+    .map(({ id }) => id);
   return { startingIds, upgradedIds, isEnding, isRestart: request.kind === 'restartApp' };
 }
 

@@ -78,8 +78,8 @@ export async function findRestoredVersions(
       ? await findVersionToRestore({ ...reader, listSeenFailures }, workload, { kind: 'undo', replaced: version })
       : { restored: undefined, skipped: [] };
     notes.push(...skipped.map((each) => `${id}: skipping ${each.version}, which failed: ${each.failure}`));
-    if (skipped.length === 0) versions.set(id, found);
-    else if (restored) versions.set(id, restored);
+    if (restored && restored.version !== version) versions.set(id, restored);
+    else if (skipped.length === 0) versions.set(id, found);
   }
   return { versions, notes, unrestoredIds: earlier.map(({ id }) => id).filter((id) => !versions.has(id)) };
 }

@@ -124,7 +124,7 @@ async function revert(
   const { marathon } = rollback.destination;
   const cancel = { kind: 'cancelDeployment', id: failed.deployment, apps: failed.apps } as const;
   if (addedIds.length === failed.apps.length && (await ifFound(applyAndWait(rollback, [], cancel)))) return;
-  const options = { force: true };
+  const options = { force: true, purpose: 'rollback' } as const;
   const [now, deployments] = await Promise.all([fetchDeployedDefinitions(marathon), marathon.deployments()]);
   const earlier = listUndoDefinitions(restored, now, !deployments.some(({ id }) => id === failed.deployment));
   const adaptRoles = (definitions: readonly WorkloadDefinition[]) =>

@@ -229,10 +229,16 @@ it.each<[string, Scenario, ChangeRequest, string[]]>([
     [stopping],
   ],
   [
-    "another app's removal is sent although the stop never ends",
+    "another app's removal is refused if it would cancel the stop",
     { tasks: ['old'] },
     { kind: 'removeApp', id: '/web' },
-    ['remove'],
+    [stopping],
+  ],
+  [
+    'a rollback to 0 instances is refused between two tasks',
+    { tasks: ['killed'] },
+    { kind: 'putApp', app: define('new', 0), options: { purpose: 'rollback' } },
+    [waiting],
   ],
   [
     'an update gets back the instances that were stopped for it',

@@ -1,6 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { AppJson } from '#protocols/marathon/types';
+import { findRestoredVersions } from '../../../../src/features/rollout/internal/rollback-plan.ts';
 import {
   chooseVersion,
   type History,
@@ -8,7 +9,7 @@ import {
   type RestoreGoal,
 } from '../../../../src/features/versions/choose-version.ts';
 import { findPreviousVersion } from '../../../../src/features/versions/history.ts';
-import { buildAppInfo, buildMarathonClient } from '../../../support/builders.ts';
+import { buildAppInfo, buildDestination, buildMarathonClient } from '../../../support/builders.ts';
 
 const toVersion = (index: number) => new Date(1000 * index).toISOString();
 
@@ -58,10 +59,18 @@ describe('a rollback', () => {
       versions: async () => versions.map(({ version }) => version),
       version: async (_, wanted) => versions.find(({ version }) => version === wanted),
       activity: async () => undefined,
+      appsWithTasks: async () => [workload],
+      pods: async () => [],
     });
     const listSeenFailures = () => [{ version: toVersion(2), failure: interimStopText }];
     const { restored } = await findPreviousVersion({ ...marathon, listSeenFailures }, workload);
     expect(restored).toMatchObject({ cmd: 'a', instances: 2 });
+
+    const failedVersions = { list: () => listSeenFailures().map((each) => ({ ...each, app: '/web' })) };
+    const destination = buildDestination({ marathon, failedVersions });
+    const before = { definitions: new Map([['/web', versions[0]!]]), unfinishedIds: [] };
+    const undone = await findRestoredVersions(destination, ['/web'], before);
+    expect(undone.versions.get('/web')).toMatchObject({ cmd: 'b', instances: 2 });
   });
 
   it('passes over an upgrade that has left the tasks before it running', () => {
