@@ -79,7 +79,13 @@ async function sendPastOwnLocks({ id, effect, path, ...call }: WorkloadChange, f
     describeResidentChange(id, effect),
     performance.now() + preparationTimeoutMs,
     () => new Error('no response'),
-  ).catch((): ResidentChange => ({ startingIds: locks.length > 0 ? [id] : [], upgradedIds: [] }));
+  ).catch(
+    (): ResidentChange => ({
+      startingIds: locks.length > 0 ? [id] : [],
+      upgradedIds: [],
+      isEnding: effect.kind.startsWith('remove'),
+    }),
+  );
   const residents = { ...own, startingIds: [...own.startingIds, ...lockedIds.filter((each) => each !== id)] };
   return sendKeepingVolumes(residents, async () =>
     submitOnce({

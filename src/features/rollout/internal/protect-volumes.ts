@@ -74,7 +74,7 @@ async function describeChange(
   const isRollback = request.options?.purpose === 'rollback';
   const ending = actions.filter(({ kind, instances }) => (isRollback ? kind === 'remove' : instances.after === 0));
   const endingIds = ending.map(({ id }) => id);
-  const isEnding = ending.length > 0 && changes.every(({ instances }) => instances.after === 0);
+  const isEnding = locks.length > 0 && ending.length > 0 && changes.every(({ instances }) => instances.after === 0);
   const startingIds = [...actions.map(({ id }) => id), ...lockedIds].filter((id) => !endingIds.includes(id));
   const upgradedIds = actions
     .filter(({ kind, instances }) => kind === 'replace' || instances.after === 0)

@@ -201,6 +201,19 @@ describe('a forced upgrade', () => {
     ]);
   });
 
+  it('is refused between two tasks, also if it scales another app with a volume to 0', async () => {
+    const created = createMarathon({ tasks: ['killed'], isUpgrading: false });
+    const [db] = (await created.marathon.workloads()) as AppInfo[];
+    const other = buildAppInfo({ ...db, id: '/other' });
+    Object.assign(created.marathon, {
+      app: async (wanted: string) => (wanted === id ? db : other),
+      apps: async () => [db, other],
+      pods: async () => [],
+    });
+    const apps = [define('fixed', 1), { ...define('new', 0), id: '/other' }];
+    expect(await submit(created, { kind: 'putApps', apps })).toEqual([waiting]);
+  });
+
   it('starts the stopped instances again if Marathon refuses it', async () => {
     const created = createMarathon({ tasks: ['sick'] });
     created.marathon.putApp = () => Promise.reject(new DevclusterError('usage', 'BAD_APP_ID', 'invalid'));
