@@ -68,7 +68,7 @@ describe.skipIf(noBrowser)('a console whose requests are aborted', () => {
     await writeFile(join(workspace.folder, 'apps.json'), JSON.stringify(group));
     await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json();
     await workspace.run('deploy', 'apps.json', '--json').json();
-    await workspace.run('scale', '/versioned', '2', '--json').json();
+    await workspace.run('update', '/versioned', '--set', 'mem=48', '--json').json();
     ({ url } = await workspace.run('open', '--json').json<{ url: string }>());
   });
   beforeEach(async () => {
