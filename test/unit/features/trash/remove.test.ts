@@ -40,9 +40,10 @@ async function createShop() {
   Object.assign(destination.marathon, {
     app: async (id: string) => findApp(id),
     apps: async () => apps,
+    workloads: async () => apps,
     queue: async () => [],
     info: async () => ({ version: '1.11.24' }),
-    deployments: async () => faults.locks,
+    deployments: async () => faults.locks.map((lock) => ({ ...lock, currentActions: [] })),
     async *events(signal: AbortSignal) {
       const stream = on(events, 'event', { signal });
       yield { eventType: 'event_stream_attached' };
@@ -51,6 +52,8 @@ async function createShop() {
     patchApp: async (id: string, { instances }: { instances: number }, options: ChangeOptions) =>
       deploy(id, instances ? 'start' : 'stop', options, () => {
         findApp(id).instances = instances;
+        for (const task of findApp(id).tasks)
+          Object.assign(task, { state: instances ? 'TASK_RUNNING' : 'TASK_KILLED' });
         volumes.get(id)?.[instances ? 'startTask' : 'endTask']();
       }),
     removeGroup: async (id: string, options: ChangeOptions) =>
