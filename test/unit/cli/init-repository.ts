@@ -12,7 +12,8 @@ export type Files = Record<string, string | object>;
 /** Creates a folder named `shop` with these files. */
 export async function createRepository(files: Files): Promise<string> {
   const parent = await mkdtemp(join(tmpdir(), 'devcluster-test-'));
-  onTestFinished(() => rm(parent, { recursive: true, force: true }));
+  // An interrupted command returns before its last step has ended, which may still write a file.
+  onTestFinished(() => rm(parent, { recursive: true, force: true, maxRetries: 3 }));
   for (const [name, content] of Object.entries(files)) {
     const path = join(parent, 'shop', name);
     await mkdir(dirname(path), { recursive: true });
