@@ -78,8 +78,9 @@ test('`history` marks failed versions, and `rollback` skips them', { tags: ['slo
   const progress = { ...noProgress, note: (text: string) => void notes.push(text) };
   const { title, change } = await planRollback({ progress }, client(), '/web', undefined);
   expect(title).toContain(good.version);
-  expect(notes).toHaveLength(3);
-  expect(notes[2]).toMatch(/^skipping \S+, which failed: exited with 1$/);
+  // The failed version and its scaling are named once.
+  expect(notes).toHaveLength(2);
+  expect(notes[1]).toMatch(/^skipping \S+, which failed: exited with 1$/);
   await sendChange(client(), change as ChangeRequest, force);
   await isDone();
   await client().removeApp('/web');
