@@ -24,7 +24,7 @@ function deploy(marathon: MarathonClient, apps: readonly string[], change: Marat
   const destination = buildDestination({
     marathon,
     mesos: () => Promise.reject(new Error('no Mesos')),
-    ownDeployments: { begin() {}, end() {}, leave() {}, isAbandoned: () => false },
+    ownDeployments: { begin() {}, end() {}, leave() {}, readScheduledIds: () => ({}), isAbandoned: () => false },
   });
   const options = { timeoutSeconds: deadlineMs / 1000, force: true, stayUpMs: 1 };
   return runDeployment(context, destination, { title: 'test', apps, change }, options) as Promise<DeploymentOutcome>;

@@ -47,7 +47,7 @@ async function startShop() {
   const destination = buildDestination({
     marathon: createMarathonClient({ urls: [await startProxy(servers.marathon.url)] }),
     mesos: () => Promise.reject(new Error('no Mesos')),
-    ownDeployments: { begin() {}, end() {}, leave() {}, isAbandoned: () => false },
+    ownDeployments: { begin() {}, end() {}, leave() {}, readScheduledIds: () => ({}), isAbandoned: () => false },
   });
   const deploy = (group: { id: string }, options: Partial<DeployOptions> = {}) => {
     const deployment = { title: 'deploy', apps: [], change: { kind: 'putGroup', group } as const };
