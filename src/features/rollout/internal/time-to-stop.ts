@@ -1,7 +1,7 @@
 // The rule for every change that a command sends to the user's own cluster: tasks with volumes get the time to write
 // their data. It decides from what `submitOnce` has read anyway, so other changes cost no request.
 
-import { countDesiredInstances } from '#protocols/marathon/workload';
+import { countDesiredInstances, isPodStatus } from '#protocols/marathon/workload';
 import { adaptCommands } from '#support/command-lines';
 import type { OperationContext } from '../../context.ts';
 import { declaredVolumes } from '../../definitions/volumes.ts';
@@ -78,7 +78,8 @@ export function createTimeToStop(
           onStop(workload) {
             const { id } = workload;
             begin(`${id}: stopping what isn't healthy first, since Marathon won't replace it; its volumes stay`);
-            const message = adaptCommands`${id} is left with fewer instances than its ${countDesiredInstances(workload)}, and keeps its data. \`devcluster rollback ${id}\` or deploying its definition brings them back.`;
+            const orRollBack = isPodStatus(workload) ? '' : adaptCommands`, or run \`devcluster rollback ${id}\``;
+            const message = `${id} is left with fewer instances than its ${countDesiredInstances(workload)}, and keeps its data. To bring them back, deploy its definition${orRollBack}.`;
             interruptMessages.push(message);
             context.interruptMessages?.add(message);
           },
