@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { asMac } from '#test/support/as-mac';
 import { timeoutUnderTest } from '#test/support/deadline';
-import { holdTimeouts } from '#test/support/fake-time';
+import { holdTimeouts, untilTrue } from '#test/support/fake-time';
 import { type LockOptions, withLock } from '../../../src/files/lock.ts';
 
 let home: string;
@@ -115,27 +115,23 @@ describe('a lock', () => {
 
   it('is waited for as long as it passes on, however long that takes in total', async () => {
     holdTimeouts();
-    const patience = vi.spyOn(globalThis, 'setTimeout');
-    const waits = async (count: number) => {
-      while (patience.mock.calls.length < count) await new Promise((resolve) => setImmediate(resolve));
-    };
+    const timers = vi.spyOn(globalThis, 'setTimeout').mock.calls;
+    const options = { timeoutMs: timeoutUnderTest(1000) };
     const ends: (() => void)[] = [];
     const work = () => new Promise<void>((resolve) => ends.push(resolve));
     const first = locked(work);
-    while (ends.length < 1) await new Promise((resolve) => setImmediate(resolve));
-    const others = [
-      locked(work, { timeoutMs: timeoutUnderTest(1000) }),
-      locked(async () => 'last', { timeoutMs: timeoutUnderTest(1000) }),
-    ];
-    await waits(2);
+    await untilTrue(() => ends.length === 1);
+    const second = locked(work, options);
+    await untilTrue(() => timers.length === 1);
+    const third = locked(async () => 'last', options);
+    await untilTrue(() => timers.length === 2);
     vi.advanceTimersByTime(900);
     ends[0]!();
-    // Whoever comes last waits for the second now.
-    await waits(3);
+    // Both learn of the release on their own, in either order: the second takes the lock, and the third waits for it.
+    await untilTrue(() => ends.length === 2 && timers.length === 3);
     vi.advanceTimersByTime(900);
-    while (ends.length < 2) await new Promise((resolve) => setImmediate(resolve));
     ends[1]!();
-    expect(await Promise.all([first, ...others])).toEqual([undefined, undefined, 'last']);
+    expect(await Promise.all([first, second, third])).toEqual([undefined, undefined, 'last']);
   });
 
   it('of a process that was killed is free at once', async () => {
