@@ -119,6 +119,8 @@ export interface MarathonClient {
   activity(query: ActivityQuery): Promise<DefaultActivity | undefined>;
   /** Removes a group's entries from the activity log, and returns them. @internal */
   clearActivity(group: string): Promise<DefaultActivity | undefined>;
+  /** Marks an app's crashes so far as expected in the activity log. @internal */
+  excuseCrashes(id: string): Promise<DefaultActivity | undefined>;
   /** Fetches when the embedded Marathon has stopped instances with volumes; undefined from any other. @internal */
   stopTimes(): Promise<StopTimes | undefined>;
 }
@@ -129,7 +131,13 @@ export interface MarathonClient {
  */
 export function withoutOwnRoutes(client: MarathonClient): MarathonClient {
   const notOffered = async () => undefined;
-  return { ...client, activity: notOffered, clearActivity: notOffered, stopTimes: notOffered };
+  return {
+    ...client,
+    activity: notOffered,
+    clearActivity: notOffered,
+    excuseCrashes: notOffered,
+    stopTimes: notOffered,
+  };
 }
 
 /** @internal */
@@ -221,6 +229,7 @@ export function createMarathonClient(endpoint: ServiceEndpoint): MarathonClient 
     killAndScale: (ids) => call('POST', '/v2/tasks/delete?scale=true&force=true', { ids }),
     activity: (query) => requestActivity(endpoint, 'GET', query),
     clearActivity: (app) => requestActivity(endpoint, 'DELETE', { app }),
+    excuseCrashes: (app) => requestActivity(endpoint, 'PATCH', { app }),
     stopTimes: () => ifFound(call('GET', stopTimesPath)),
   };
   return client;

@@ -275,7 +275,7 @@ export const settings = {
   parallel: {
     kind: 'boolean',
     description:
-      'Whether `up` and `deploy` deploy the apps at once, as far as their dependencies allow; never on a target. Default: one file after the other',
+      'Whether apps start together, unless one has a reason to wait for another. With false, and on a target, one file follows the other. Default: true',
   },
   variables: {
     kind: 'structure',

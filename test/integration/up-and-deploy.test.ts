@@ -73,17 +73,6 @@ it("fails `start`, `restart` and `up` for an app that doesn't come back, but `up
   expect(await runAfterStop('up')).toMatchObject({ code: 0 });
 });
 
-it('deploys the files at once with `parallel: true`', async ({ workspace }) => {
-  const write = (name: string, value: unknown) => writeFileSync(join(workspace.folder, name), JSON.stringify(value));
-  // The first app only gets healthy once the second one has started.
-  write('a.json', plainApp('/a', sleepAfter(`until test -e ${workspace.folder}/started; do sleep 0.05; done`)));
-  write('b.json', plainApp('/b', sleepAfter(`touch ${workspace.folder}/started`)));
-  write('devcluster.yml', { nodes: 1, samples: false });
-  await workspace.run('up', '--json').json();
-  write('devcluster.yml', { nodes: 1, parallel: true, apps: ['a.json', 'b.json'] });
-  expect(await workspace.run('deploy')).toMatchObject({ code: 0, stdout: 'deployed: /a\ndeployed: /b\n' });
-});
-
 it.skipIf(noGit)("notices a program that a later file's job has rebuilt", async ({ workspace }) => {
   const folder = join(workspace.folder, 'project');
   const write = (name: string, value: unknown) => writeFileSync(join(folder, name), JSON.stringify(value));

@@ -6,13 +6,13 @@ import { describeEntryDestination, describeTargetDestination } from '../../featu
 import type { CatalogEntry } from '../../features/catalog/entry.ts';
 import { entryNames, isBuiltIn, withEntry } from '../../features/catalog/find.ts';
 import {
-  catalogGroup,
   entryId,
   findInstalledEntry,
   type InstalledEntry,
   installedEntries,
 } from '../../features/catalog/installed.ts';
 import { prepareEntry } from '../../features/catalog/prepare.ts';
+import { catalogGroup } from '../../features/definitions/own-groups.ts';
 import { addEntry, entryTimeoutSeconds } from '../../features/deploy/add-entry.ts';
 import { forgetListedApp } from '../../features/deploy/listed-apps.ts';
 import type { Diagnosis } from '../../features/diagnosis/diagnose.ts';

@@ -1,6 +1,6 @@
 import { DevclusterError } from '#support/errors';
 import { appsOfGroup } from '../../features/definitions/definition.ts';
-import { samplesGroup } from '../../features/definitions/samples.ts';
+import { samplesGroup } from '../../features/definitions/own-groups.ts';
 import { clearPendingSamples } from '../../features/project/pending-samples.ts';
 import { renderSampleGroup } from '../../features/project/samples.ts';
 import { createClusterDestination, withTimeout } from '../../features/targets/destination.ts';

@@ -5,6 +5,7 @@ import { formatValue, isOwnLabel } from '../../features/versions/difference-text
 import type { Difference } from '../../features/versions/differences.ts';
 import type { Style } from '../table/spec.ts';
 import { describeAction } from './action-text.ts';
+import { describeOrder } from './order-text.ts';
 
 const maxValueLength = 60;
 
@@ -15,10 +16,11 @@ const maxValueLength = 60;
 export function formatChanges(
   changes: readonly PlannedChange[],
   style: Style,
-  details?: Pick<PlannedDeployment, 'podIds'>,
+  details?: Pick<PlannedDeployment, 'batches'>,
 ): string {
+  const podIds = details?.batches.flatMap(({ steps }) => steps.filter(({ isPod }) => isPod)).map(({ id }) => id);
   const formatChange = (change: PlannedChange) => {
-    const action = details && describeAction(change, details.podIds.includes(change.id));
+    const action = podIds && describeAction(change, podIds.includes(change.id));
     // That label only makes Marathon replace the tasks, which the action says.
     const shown = change.differences.filter(({ path }) => !action || path !== `labels.${sourceLabels.time}`);
     const fields = shown.map((difference) => formatDifference(difference, style));
@@ -41,10 +43,10 @@ export function selectUserChanges({ changes, images }: PlannedDeployment): Plann
   return changed.some(({ change, differences }) => change !== 'update' || differences.length > 0) ? changed : [];
 }
 
-/** Formats the changes, followed by what happens to the data of removed apps. */
+/** Formats the changes, followed by their order, and what happens to the data of removed apps. */
 export function formatPlan(planned: PlannedDeployment, style: Style): string {
   const changes = formatChanges(planned.changes, style, planned);
-  return [changes, ...planned.losses.map(describeLoss)].join('\n');
+  return [changes, ...describeOrder(planned), ...planned.losses.map(describeLoss)].join('\n');
 }
 
 const dataText = { trash: ', and its data moves to the trash', deleted: ", and its data can't be restored" };

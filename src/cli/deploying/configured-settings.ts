@@ -31,17 +31,19 @@ export async function readLocalSettings(
   const ownFile = await findExistingFile(sources, context.progress.warn);
   if (ownFile && isAdapting(ownFile)) return loadSettings(sources, ownFile);
   if (configFile === undefined || isOpenPipe(configFile) || !existsSync(configFile))
-    return toLocalSettings(config, configFile);
+    return { ...toLocalSettings(config, configFile), parallel: readParallel(ownFile) ?? config.parallel };
   // Every command has already warned of its own file.
   if (ownFile?.path !== configFile) await warnOfUnknownKeys(context, { ...sources, file: configFile });
   const fileOfUp = await readNamedFile(configFile);
   // A syntax error may hide the key of a setting that the file had.
   const hidesSettings = adaptsDefinitions(config) && readYaml(fileOfUp.text).errors.length > 0;
   if (isAdapting(fileOfUp) || hidesSettings) return loadSettings(sources, fileOfUp);
-  const parallel = hasKey(fileOfUp, 'parallel')
-    ? valueAt(readYaml(fileOfUp.text).value, ['parallel']) === true
-    : undefined;
-  return { apps: [], parallel };
+  return { apps: [], parallel: readParallel(ownFile) ?? readParallel(fileOfUp) };
+}
+
+/** Any value but `true` gets the cautious order. */
+function readParallel(file: ConfigText | undefined): boolean | undefined {
+  return file && hasKey(file, 'parallel') ? valueAt(readYaml(file.text).value, ['parallel']) === true : undefined;
 }
 
 /** Finds the command's file. It is no error if --config names one that doesn't exist. */

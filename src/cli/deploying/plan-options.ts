@@ -21,7 +21,7 @@ export async function readPlanOptions(
   builds: boolean,
   selection?: PlanOptions['selection'],
 ): Promise<PlanOptions> {
-  const { image, plainSecrets, force = false } = context.options;
+  const { image, plainSecrets, rollback, force = false } = context.options;
   const listPaths = selection ? listProjectDefinitions : listDefinitionsForCluster;
   return {
     paths: cluster ? await listPaths(context) : definitionPaths(context, name),
@@ -31,6 +31,7 @@ export async function readPlanOptions(
     image: { build: builds ? chooseBuildPolicy(context) : 'never', repository: image },
     plainSecretsOf: plainSecrets ? await resolveClusterName(context) : undefined,
     force,
+    rollback,
     diffArguments: context.arguments.file,
   };
 }

@@ -10,7 +10,7 @@ import {
   type WorkloadInstance,
   type WorkloadTask,
 } from '#protocols/marathon/workload';
-import { hasRequestedInstances, isInTransition, unhealthyTasks } from '../diagnosis/cause.ts';
+import { unhealthyTasks } from '../diagnosis/cause.ts';
 
 export interface InstanceCounts {
   desired: number;
@@ -28,7 +28,12 @@ export type IsLive = (task: WorkloadTask) => boolean;
 /** A pod's container may exit with 0 while the others go on. */
 const listUnfinishedTasks = ({ tasks }: WorkloadInstance) => tasks.filter(({ state }) => state !== 'TASK_FINISHED');
 
+/** For an app that was fetched without its tasks, Marathon's own counts are used. */
 export function countInstances(workload: Workload, isLive: IsLive = () => true): InstanceCounts {
+  if (!isPodStatus(workload) && !workload.tasks) {
+    const { instances: desired, tasksRunning: running = 0, tasksHealthy = 0, healthChecks = [] } = workload;
+    return { desired, running, serving: healthChecks.length > 0 ? tasksHealthy : running, servingOld: 0 };
+  }
   const running = listInstances(workload).filter((instance) => {
     const tasks = listUnfinishedTasks(instance);
     return tasks.length > 0 && tasks.every((task) => task.state === 'TASK_RUNNING' && isLive(task));
@@ -59,17 +64,17 @@ export function listDeploymentIds(workload: Workload, deployments: readonly Depl
   return own.map(({ id }) => id);
 }
 
-/**
- * Whether exactly the desired instances run, all of them pass their health checks, and no deployment changes them.
- * An app must have been fetched with its tasks.
- */
-export function isSettled(workload: Workload, deployments: readonly DeploymentInfo[], isLive?: IsLive): boolean {
-  const { desired, running, serving } = countInstances(workload, isLive);
-  return running === desired && serving === desired && listDeploymentIds(workload, deployments).length === 0;
+/** Whether at least the desired instances serve, of whichever version. */
+export function isServing(workload: Workload, _deployments?: readonly DeploymentInfo[], isLive?: IsLive): boolean {
+  const { serving, desired } = countInstances(workload, isLive);
+  return serving >= desired;
 }
 
-/** Like `isSettled`, but by Marathon's own counts, so an app needs no tasks. A pod only needs enough stable instances. */
-export function isFullyRunning(workload: Workload): boolean {
-  if (!isPodStatus(workload)) return hasRequestedInstances(workload) && !isInTransition(workload);
-  return workload.instances.filter(({ status }) => status === 'STABLE').length >= countDesiredInstances(workload);
+/**
+ * Whether exactly the desired instances run, all of them pass their health checks, and no deployment changes them.
+ * @param deployments only a pod needs these
+ */
+export function isSettled(workload: Workload, deployments: readonly DeploymentInfo[] = [], isLive?: IsLive): boolean {
+  const { desired, running, serving } = countInstances(workload, isLive);
+  return running === desired && serving === desired && listDeploymentIds(workload, deployments).length === 0;
 }

@@ -7,7 +7,13 @@ import { type FindTaskNode, type TaskNode, usesResources } from '../diagnosis/lo
 import { isCleanExit } from '../diagnosis/task-end.ts';
 import type { Incident } from '../incidents/types.ts';
 import { countInstances, type InstanceCounts, listDeploymentIds, listUnhealthyTaskIds } from './counts.ts';
-import { chooseState, type RolloutState, type RuntimeState, type Verdict, type WorkloadState } from './state.ts';
+import {
+  chooseState,
+  type RolloutState,
+  type RuntimeState,
+  type StateWithDetail,
+  type WorkloadState,
+} from './state.ts';
 
 export interface WorkloadContext {
   diagnosis?: Diagnosis | undefined;
@@ -42,7 +48,7 @@ export function judgeWorkload(workload: Workload, context: WorkloadContext, now 
 
 /** Completes the judgement, or repeats it with newer incidents. */
 export function withIncidents(
-  facts: Omit<WorkloadState, keyof Verdict | 'incidents'>,
+  facts: Omit<WorkloadState, keyof StateWithDetail | 'incidents'>,
   all: readonly Incident[],
   now: number,
 ): WorkloadState {

@@ -136,15 +136,15 @@ export function createDiagnoser(context: DiagnosisContext): NonNullable<StatusSo
 
 const reconnectDelayMs = 2000;
 
-/** Calls `onChange` for each of Marathon's events, and whenever their stream breaks, until the signal aborts. */
-export async function followChanges(
-  marathon: { events(signal: AbortSignal): AsyncIterable<unknown> },
-  onChange: (isBroken: boolean) => void,
+/** Calls `onChange` with each of Marathon's events, and without one whenever their stream breaks, until the signal aborts. */
+export async function followChanges<Event>(
+  marathon: { events(signal: AbortSignal): AsyncIterable<Event> },
+  onChange: (isBroken: boolean, event?: Event) => void,
   signal: AbortSignal,
 ): Promise<void> {
   while (!signal.aborted) {
     try {
-      for await (const _ of marathon.events(signal)) onChange(false);
+      for await (const event of marathon.events(signal)) onChange(false, event);
     } catch {
       // The next observation finds out whether Marathon responds.
     }

@@ -27,7 +27,7 @@ export const appStates = [
 ] as const;
 export type AppState = (typeof appStates)[number];
 
-export interface Verdict {
+export interface StateWithDetail {
   state: AppState;
   /** The reason for the state, in one line. */
   detail?: string | undefined;
@@ -54,7 +54,7 @@ export type RuntimeState =
 /** How the last change went. Old instances still serve if it is `failing` or `cancelled`. */
 export type RolloutState = 'done' | 'deploying' | 'failing' | 'cancelled';
 
-export interface WorkloadState extends Verdict {
+export interface WorkloadState extends StateWithDetail {
   workload: Workload;
   runtime: RuntimeState;
   rollout: RolloutState;
@@ -78,9 +78,9 @@ export function toAppState(runtime: RuntimeState): AppState {
   return isWaiting ? 'waiting' : runtime;
 }
 
-type Facts = Omit<WorkloadState, keyof Verdict>;
+type Facts = Omit<WorkloadState, keyof StateWithDetail>;
 
-export function chooseState(app: Facts, now: number): Verdict {
+export function chooseState(app: Facts, now: number): StateWithDetail {
   const { workload, runtime, rollout, diagnosis, incidents, isCertain } = app;
   if (!isPodStatus(workload) && workload.intercepted) return { state: isCertain ? 'intercepted' : 'unknown' };
   // A crash or a lack of room is known in any case, but these words claim to know the tasks.
@@ -101,7 +101,7 @@ export function chooseState(app: Facts, now: number): Verdict {
 }
 
 /** Between two failures, the next task only seems to be an ordinary start. */
-function judgeLoop({ runtime, rollout, incidents, counts }: Facts, now: number): Verdict | undefined {
+function judgeLoop({ runtime, rollout, incidents, counts }: Facts, now: number): StateWithDetail | undefined {
   if (runtime !== 'starting' && !(runtime === 'running' && rollout === 'deploying')) return undefined;
   const isRecent = ({ lastAt }: Incident) => now - Date.parse(lastAt) < crashMemoryMs;
   const loop = incidents.findLast(

@@ -13,7 +13,7 @@ import {
 } from '#protocols/marathon/workload';
 import type { MarathonResponses } from '../diagnosis/cause.ts';
 import { crashMemoryMs } from '../diagnosis/past-ends.ts';
-import { isFullyRunning } from './counts.ts';
+import { isServing } from './counts.ts';
 
 /** This is short, but long enough to catch programs that crash at start-up. The help of `deploy` states it. */
 export const defaultStayUpMs = 1000;
@@ -47,7 +47,7 @@ function hasEndedBefore(workload: Workload): boolean {
 
 /** Unlike an app, a running pod has no diagnosis while its first health checks are pending. */
 function hasPassedHealthChecks(pod: PodStatus): boolean {
-  return pod.spec.containers.every(({ healthCheck }) => healthCheck !== undefined) && isFullyRunning(pod);
+  return pod.spec.containers.every(({ healthCheck }) => healthCheck !== undefined) && isServing(pod);
 }
 
 /** Computes for how much longer the youngest task without a health check has to stay up. */

@@ -1,29 +1,19 @@
 // Waits until apps and pods run. Each caller chooses a condition and its times, and reports a timeout in its own words.
 
 import type { DeploymentInfo } from '#protocols/marathon/types';
-import { isPodStatus, type Workload } from '#protocols/marathon/workload';
+import type { Workload } from '#protocols/marathon/workload';
 import { type BackoffPolicy, createBackoff } from '#support/async/backoff';
 import { untilAborted } from '#support/async/promises';
 import { sleep } from '#support/async/retry';
 import { fetchLiveTaskIds } from '../../cluster/access/live-tasks.ts';
 import type { MarathonResponses } from '../diagnosis/cause.ts';
 import { fetchMarathonState } from '../diagnosis/fetch.ts';
-import { countInstances, type IsLive, isSettled } from './counts.ts';
+import { type IsLive, isSettled } from './counts.ts';
 
 type Condition = (workload: Workload, deployments: readonly DeploymentInfo[], isLive?: IsLive) => boolean;
 
-/** Whether at least the desired instances serve, of whichever version. */
-export const isServed: Condition = (workload, _deployments, isLive) => {
-  const { serving, desired } = countInstances(workload, isLive);
-  return serving >= desired;
-};
-
-/** Like `isSettled`, but a pod that Marathon calls stable may be in a deployment. */
-export const isStable: Condition = (workload, ...rest) =>
-  isPodStatus(workload) ? workload.status === 'STABLE' && isServed(workload, ...rest) : isSettled(workload, ...rest);
-
 interface Goal {
-  /** The default is `isSettled`. */
+  /** It is `isServing` or, by default, `isSettled`. */
   condition?: Condition;
   isSelected?: (workload: Workload) => boolean;
   /** With a cluster, a task only counts if its agent runs it. Marathon lists those of a lost node for a while. */

@@ -6,10 +6,11 @@ import { nameSettings } from '#support/wording';
 import { isInRepository } from '../../config/entry-names.ts';
 import type { CatalogItem, ClusterConfig } from '../../config/types.ts';
 import type { OperationContext } from '../context.ts';
+import { catalogGroup } from '../definitions/own-groups.ts';
 import type { RenderedDefinitions } from '../definitions/render.ts';
 import { describeTargetDestination } from './destination.ts';
 import { deriveEntryName, withEntry } from './find.ts';
-import { catalogGroup, entryId } from './installed.ts';
+import { entryId } from './installed.ts';
 import { readOptions } from './internal/options.ts';
 import { describeDockerNeed, prepareEntry } from './prepare.ts';
 

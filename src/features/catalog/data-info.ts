@@ -6,7 +6,7 @@ import { fallBackTo } from '#support/ignored-errors';
 import type { Variables } from '#support/processes/variables';
 import { isSecretName } from '#support/secrets/patterns';
 import type { RuntimeKind } from '../../config/types.ts';
-import { isFullyRunning } from '../app-state/counts.ts';
+import { isSettled } from '../app-state/counts.ts';
 import type { CatalogEntry } from './entry.ts';
 import { findBuiltInEntry, isBuiltIn } from './find.ts';
 import { catalogLabels, readEntryOptions } from './installed.ts';
@@ -131,7 +131,7 @@ export async function addPresentState(stored: EntryDataInfo, app: AppInfo, env: 
 }
 
 function hasOpenedData(stored: EntryDataInfo, app: AppInfo, programVersion: string | undefined): boolean {
-  if (!isFullyRunning(app)) return false;
+  if (!isSettled(app)) return false;
   // A local program may have been replaced since it started, so only a running container proves its version.
   if (app.instances > 0 && stored.runtime === 'docker') return true;
   return judgeVersion(stored, stored.dataVersion, programVersion) !== 'incompatible';

@@ -6,11 +6,9 @@ import { isResident, usesHostNetwork } from '#protocols/marathon/definition/norm
 import { hostnameOf, isIdInGroup, isValidSegment, validatePathId } from '#protocols/marathon/definition/path-id';
 import type { AppInfo, AppJson } from '#protocols/marathon/types';
 import { DevclusterError, valueOr } from '#support/errors';
-import { isFullyRunning } from '../app-state/counts.ts';
+import { isSettled } from '../app-state/counts.ts';
+import { catalogGroup } from '../definitions/own-groups.ts';
 import type { EntryOptions } from './internal/options.ts';
-
-/** The group of all apps from the catalog. */
-export const catalogGroup = '/catalog';
 
 /** Labels that store an entry's details with its apps, so that no other record is needed. */
 export const catalogLabels = {
@@ -110,7 +108,7 @@ export function findInstalledEntry(
     id,
     entry,
     options: readEntryOptions(first),
-    well: entryApps.every(isFullyRunning),
+    well: entryApps.every((app) => isSettled(app)),
     keepsData: entryApps.some(isResident),
     urls: url !== undefined && addressing ? urlsOf(url, entryApps, addressing) : undefined,
     isGroup: first.id !== id,

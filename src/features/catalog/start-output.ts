@@ -1,5 +1,6 @@
 // Records how much a new entry has written by the time that it is healthy, so that the summary of a failed test can
 // leave that out. Lines needn't have timestamps, so the files' sizes are the only exact mark.
+
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isIdInGroup } from '#protocols/marathon/definition/path-id';
@@ -7,8 +8,8 @@ import type { AppInfo } from '#protocols/marathon/types';
 import { writeFileAtomic } from '#support/files/file-io';
 import type { Variables } from '#support/processes/variables';
 import { statePaths } from '../../runtime/paths.ts';
+import { catalogGroup } from '../definitions/own-groups.ts';
 import type { Destination } from '../targets/destination.ts';
-import { catalogGroup } from './installed.ts';
 
 /** The sizes of a task's files, in bytes. */
 export interface StartSizes {

@@ -43,18 +43,21 @@ function toBatch(entries: readonly Entry[]): Batch {
   return { apps: select('apps'), groups: select('groups'), ...(enclosingGroups.length > 0 && { enclosingGroups }) };
 }
 
-/**
- * Lists for each of the ordered deployments the indexes of the earlier ones that it waits for. In parallel, those are only
- * the ones that it depends on or overlaps with.
- */
-export function listPredecessors(batches: readonly Batch[], isParallel = false): number[][] {
-  if (!isParallel) return batches.map((_, i) => [...Array(i).keys()]);
-  const members = batches.map(listBatchMembers);
-  return members.map((own, i) => {
-    const ids = own.flatMap(({ id, dependencies }) => [id, ...dependencies]);
-    const isRelated = (other: { id: string }) =>
-      ids.some((id) => isIdInGroup(other.id, id) || isIdInGroup(id, other.id));
-    return members.slice(0, i).flatMap((earlier, index) => (earlier.some(isRelated) ? index : []));
+/** Lists for each of the ordered deployments the indexes of the earlier ones that it depends on, or overlaps with. */
+export function listRelatedBatches(batches: readonly Batch[]): number[][] {
+  const [definers, containers] = [new Map<string, Set<number>>(), new Map<string, Set<number>>()];
+  return batches.map(listBatchMembers).map((members, index) => {
+    const ids = members.flatMap(({ id, dependencies }) => [id, ...dependencies]);
+    const related = ids.flatMap((id) => [
+      containers.get(id),
+      ...[id, ...parentsOf(id)].map((each) => definers.get(each)),
+    ]);
+    const earlier = [...new Set(related.flatMap((indexes) => [...(indexes ?? [])]))];
+    for (const { id } of members) {
+      definers.getOrInsert(id, new Set()).add(index);
+      for (const parent of parentsOf(id)) containers.getOrInsert(parent, new Set()).add(index);
+    }
+    return earlier;
   });
 }
 

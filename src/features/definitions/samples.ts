@@ -23,8 +23,6 @@ export interface SampleValues {
   image?: string | undefined;
 }
 
-export const samplesGroup = '/samples';
-
 /** @param templatesDir the package's templates folder */
 export async function sampleDefinitions(templatesDir: string, values: SampleValues): Promise<GroupInput> {
   const file = join(templatesDir, 'samples', 'samples.json');

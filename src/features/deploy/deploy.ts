@@ -3,10 +3,8 @@
  * `diff` needs, and `deployDefinitions` carries that out. `up`, `run`, `--watch` and the library take the same steps.
  */
 
-import { toAbsoluteId } from '#protocols/marathon/definition/path-id';
 import type { OperationContext } from '../context.ts';
 import { allApps } from '../definitions/definition.ts';
-import { orderByDependencies } from '../definitions/deployment-order.ts';
 import type { DesiredFiles } from '../loading/load.ts';
 import { finishInterruptedCommand } from '../recovery/interrupted.ts';
 import type { Deployed } from '../rollout/run-deployment.ts';
@@ -26,7 +24,7 @@ import { createEnclosingGroups } from './internal/create-groups.ts';
 import { warnOfUnmountedVolumes } from './internal/image-volumes.ts';
 import { createOwnVolumes } from './internal/own-volumes.ts';
 import type { PlanRun } from './internal/planning.ts';
-import { runBatches, suggestParallel } from './internal/run-batches.ts';
+import { runBatches } from './internal/run-batches.ts';
 import { watchVips } from './moved-vips.ts';
 import { recordPatchedFields } from './patched-fields.ts';
 import type {
@@ -113,21 +111,17 @@ export async function deployPlan(
   return deployDefinitions(context, destination, { ...planned, forcedJobs, titlePrefix: 'deploy ' }, options);
 }
 
-/** Deploys definitions in the order of their dependencies. Each batch is one deployment of Marathon. */
+/** Deploys the batches of a plan, each as soon as it may start. */
 export async function deployDefinitions(
   context: OperationContext,
   destination: Destination,
   request: DeployRequest,
   options: DefinitionsOptions,
 ): Promise<Deployed[]> {
-  const { definitions, local } = request;
-  const appsWithJobs = local?.prepare?.map(({ app }) => toAbsoluteId(app));
-  const batches = orderByDependencies(definitions, appsWithJobs);
-  const warnOfEffects = await beginDeployments(context, destination, definitions, 'deploy');
-  const { results, errors } = await runBatches({ context, destination, request, options }, batches, deployBatch);
+  const warnOfEffects = await beginDeployments(context, destination, request.definitions, 'deploy');
+  const { results, errors } = await runBatches({ context, destination, request, options }, deployBatch);
   await warnOfEffects();
   if (errors.length > 0) throw errors[0];
-  if (local && local.parallel === undefined) suggestParallel(context, batches, results);
   return results;
 }
 
@@ -156,9 +150,11 @@ export { runPrepareJobs as prepareBatch };
 
 export async function deployBatch(run: BatchRun): Promise<Deployed> {
   await runPrepareJobs(run);
+  run.turn.reach('prepared');
   await stopRestartedApps(run);
   const { change, removedIds } = await completeChange(run);
-  assertRemovalsConfirmed(removedIds, run.options.confirmedRemovals, run.options.watch ? undefined : run.earlierRoots);
+  const deployedRoots = run.options.watch ? undefined : run.turn.listOtherRoots();
+  assertRemovalsConfirmed(removedIds, run.options.confirmedRemovals, deployedRoots);
   const losses = await announceRemovals(run, removedIds);
   try {
     return await submitBatch(run, { change, removedIds }, losses);

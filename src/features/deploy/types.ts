@@ -1,4 +1,5 @@
 // What the steps of deploy.ts are given, and what they return.
+import type { Preparation } from '../../config/types.ts';
 import type { BuiltImage, ImageOptions } from '../builds/images.ts';
 import type { OperationContext } from '../context.ts';
 import type { Definitions } from '../definitions/definition.ts';
@@ -12,6 +13,7 @@ import type { SelectionRequest } from '../loading/selection.ts';
 import type { Action, Policy } from '../planner/types.ts';
 import type { Finding } from '../preflight/types.ts';
 import type { MarathonChange } from '../rollout/change.ts';
+import type { Peer } from '../rollout/peers.ts';
 import type { DeploymentWatcher, DeployOptions } from '../rollout/run-deployment.ts';
 import type { Destination } from '../targets/destination.ts';
 import type { DataLoss } from '../trash/loss.ts';
@@ -23,24 +25,57 @@ export interface PlannedChange extends AppChange {
   data?: 'trash' | 'deleted';
 }
 
+/** What a plan does with one app or pod. */
+export interface AppStep extends Pick<PlannedChange, 'id' | 'change' | 'action'> {
+  isPod: boolean;
+  /** Its items of `prepare`, whether they are due or not. */
+  jobs: Preparation[];
+  /** What it is deployed from, for the `deployedInputs` of a later plan. */
+  inputs?: string | undefined;
+  /** Whether it stays as other commands have left it, whatever its definition says. Only its due jobs run. */
+  isKept?: boolean | undefined;
+  /** Whether its tasks are replaced for a saved file. */
+  isForSave?: boolean | undefined;
+  /** Whether its source is the same, so that its replacement doesn't make its jobs due by itself. */
+  hasSameSource?: boolean | undefined;
+  /** Whether it is stopped after its jobs, so that its new tasks needn't run beside the old ones. */
+  stopsFirst?: boolean | undefined;
+}
+
+/** A batch waits until an earlier one has run its jobs, is stored in Marathon, or runs. */
+export interface BatchWait {
+  index: number;
+  until: 'prepared' | 'stored' | 'up';
+}
+
+/** One deployment of Marathon: the apps of a file, a pod or a group. */
+export interface PlannedBatch {
+  definitions: Batch;
+  /** The ids of its apps, or of its group. */
+  roots: string[];
+  /** These include the apps that its group no longer has. */
+  steps: AppStep[];
+  after: BatchWait[];
+}
+
+/** What the order of batches that run at the same time depends on, besides their definitions and steps. */
+export interface OrderFacts {
+  /** For each app and pod, the others whose addresses it names. */
+  namedIds: ReadonlyMap<string, readonly string[]>;
+  /** The apps and pods of each deployment that Marathon is running. */
+  lockedIds: readonly (readonly string[])[];
+  /** How many service ports the deployed apps have. */
+  usedPortCount: number;
+}
+
 /** What `deploy` will do, and `diff` shows. */
-export interface PlannedDeployment extends Pick<DeployRequest, 'protectedIds' | 'sameSourceIds'> {
+export interface PlannedDeployment extends Pick<DeployRequest, 'batches' | 'orderFacts' | 'protectedIds' | 'local'> {
   definitions: RenderedDefinitions[];
-  /** Values of secrets are hidden in these. */
+  /** These are in the order of the files, and values of secrets are hidden in them. */
   changes: PlannedChange[];
-  /** Which of the changes are of pods. */
-  podIds: string[];
-  /** What each app is deployed from, for the `deployedInputs` of a later plan. */
-  inputs?: ReadonlyMap<string, string>;
   losses: DataLoss[];
   images: BuiltImage[];
   findings: readonly Finding[];
-  /** The apps that stay as other commands have left them. */
-  keptIds: string[];
-  /** The apps whose tasks are replaced for a saved file. */
-  outdatedIds: string[];
-  /** A target has no local settings. */
-  local?: LocalSettings | undefined;
 }
 
 /** What `--watch` knows from the saved files, which git needn't show. */
@@ -70,6 +105,13 @@ export interface PlanOptions extends Pick<ReadOptions, 'paths' | 'forbiddenVaria
   plainSecretsOf?: string | undefined;
   save?: Save;
   deployedInputs?: Policy['deployedInputs'];
+  /**
+   * Whether the apps are a temporary cluster's. One that changes is stopped first, and one that a test has deleted stays
+   * deleted until its inputs change.
+   */
+  isForTests?: boolean;
+  /** Whether a batch that fails will be undone. The batches then run in turn, so that no other one is under way. */
+  rollback?: boolean | undefined;
   /** Is called after the builds, and returns the apps that `--watch` will send with live folders. */
   findLiveVersions?(loaded: DesiredFiles): Promise<Policy['liveVersions']>;
   /** The apps that earlier saves of `--watch` have changed. Their warnings stay in full, and `--watch` omits repeats. */
@@ -86,20 +128,15 @@ export type DefinitionFiles = readonly Pick<
 /** What is to be deployed. */
 export interface DeployRequest {
   definitions: DefinitionFiles;
-  /** What the plan says that sending them does. */
-  changes?: readonly PlannedChange[];
+  batches: readonly PlannedBatch[];
+  /** These are absent if the batches run in turn. */
+  orderFacts?: OrderFacts | undefined;
   /** The apps and groups that are added to a group's definition if that would remove them. */
   protectedIds?: readonly string[];
-  /** The settings with `parallel` and the jobs of `prepare`. A target has none. */
+  /** The settings that the jobs of `prepare` run with. Without them, as for a target, no job runs. */
   local?: LocalSettings | undefined;
   /** The apps whose jobs run even if they aren't due. */
   forcedJobs?: ReadonlySet<string> | undefined;
-  /** The apps whose replacement doesn't make their jobs due by itself, since their source is the same. */
-  sameSourceIds?: readonly string[];
-  /** The apps that stay as they run, whatever the definitions say. Only their due jobs run. */
-  keptIds?: readonly string[];
-  /** The apps and pods that are stopped after their jobs, so that their new tasks needn't run beside the old ones. */
-  restartedIds?: readonly string[];
   /** Precedes the apps' names in the titles of the steps. */
   titlePrefix?: string;
 }
@@ -118,17 +155,31 @@ export interface DefinitionsWatcher extends DeploymentWatcher {
   jobSignal: AbortSignal;
 }
 
-/** The deployment of one batch. */
-export interface BatchRun {
+/** What the batches of a command share. */
+export interface Command {
   context: OperationContext;
   destination: Destination;
   request: DeployRequest;
   options: DefinitionsOptions;
+}
+
+/** How a batch takes part in the schedule. */
+export interface BatchTurn {
+  /** It is absent if the batches run in turn. */
+  peer?: Peer | undefined;
+  /** Lists the roots of the other batches that the command has sent so far. */
+  listOtherRoots(): string[];
+  /** Whether all earlier batches have ended, which due jobs wait for. */
+  mayRunJobs(): boolean;
+  /** @throws if one of them has failed */
+  waitToRunJobs(): Promise<void>;
+  reach(stage: BatchWait['until']): void;
+}
+
+/** The deployment of one batch. */
+export interface BatchRun extends Command, Pick<PlannedBatch, 'roots' | 'steps'> {
   batch: Batch;
-  /** The ids of the batch's apps, or of its group. */
-  roots: string[];
-  /** The roots of the batches that precede it. */
-  earlierRoots: string[];
+  turn: BatchTurn;
   /** Is sent in place of the batch, if only some of its members are deployed. */
   change?: MarathonChange;
   /** The members that stay as they run, whatever the batch defines. */

@@ -137,7 +137,7 @@ export interface UnreachableNode {
 export const usualStartMs = 5000;
 
 /** Whether Marathon is deploying the app, or still has to start or stop any of its tasks. */
-export function isInTransition(app: AppInfo): boolean {
+function isInTransition(app: AppInfo): boolean {
   return app.tasksRunning !== app.instances || (app.deployments ?? []).length > 0;
 }
 
@@ -150,7 +150,7 @@ export function unhealthyTasks(app: AppInfo): Task[] {
 }
 
 /** Whether at least the requested number of instances run, and are healthy if the app has health checks. */
-export function hasRequestedInstances(app: AppInfo): boolean {
+function hasRequestedInstances(app: AppInfo): boolean {
   const { tasksRunning = 0, tasksHealthy = 0, instances } = app;
   return tasksRunning >= instances && (!isChecked(app) || tasksHealthy >= instances);
 }

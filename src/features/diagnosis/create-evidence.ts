@@ -3,6 +3,7 @@
 import { readServerSettings } from '#protocols/devcluster/server-settings';
 import { definitionOf } from '#protocols/marathon/workload';
 import { withDeadline } from '#support/async/deadline';
+import { shareRuns } from '#support/async/share-runs';
 import { messageOf, systemCode } from '#support/errors';
 import { httpCall, isHttpTimeout } from '#support/http/client';
 import { publishIgnoredError } from '#support/ignored-errors';
@@ -123,8 +124,16 @@ export function createDestinationEvidence(
   return createEvidence(mesos, cluster?.plan, cluster && toLostQuery(cluster), { secrets, projectApps, ...options });
 }
 
+/** The deployments of a command have the same object for their cluster, and share their queries of its runtime. */
+const lostQueries = new WeakMap<object, FindLost>();
+
 export function toLostQuery(cluster: NonNullable<EvidenceSource['cluster']>): FindLost {
-  return 'findLost' in cluster ? cluster.findLost : createLostNodesQuery(cluster);
+  if ('findLost' in cluster) return cluster.findLost;
+  return lostQueries.getOrInsertComputed(cluster, () => {
+    const findLost = createLostNodesQuery(cluster);
+    const [quick, thorough] = [shareRuns(() => findLost(false)), shareRuns(() => findLost(true))];
+    return (isThorough) => (isThorough ? thorough() : quick());
+  });
 }
 
 const fetchMasterState = (queryMesos: QueryMesos) => queryMesos((client) => client.state());

@@ -4,6 +4,8 @@ export interface PastEnd {
   state: string;
   /** How long the task ran. */
   ranMs: number;
+  /** Whether it began before another app ran that it may need, so that its end says nothing about its own app. */
+  isExcused?: boolean;
 }
 
 /** Looks up how a task ended. It returns undefined for an unknown task. */
@@ -44,7 +46,8 @@ const crashes = new Set(['TASK_FAILED', 'TASK_ERROR', 'TASK_FINISHED']);
  */
 const longestCrashLoopMs = 600_000;
 
-const isCrash = (end: PastEnd | undefined) => end && crashes.has(end.state) && end.ranMs < longestCrashLoopMs;
+const isCrash = (end: PastEnd | undefined) =>
+  end && !end.isExcused && crashes.has(end.state) && end.ranMs < longestCrashLoopMs;
 
 /** How many tasks of the instance ended by themselves in a row, up to this one. */
 export function countConsecutiveCrashes(taskId: string, endOf: FindPastEnd): number {

@@ -4,8 +4,6 @@ import type { ClusterConfig } from '../../config/types.ts';
 /** The settings that `init` writes, from its options, its prompts or the defaults. */
 export type InitSettings = Pick<ClusterConfig, 'name' | 'runtime' | 'engine' | 'samples'> & { nodes: number };
 
-export const parallelComment = '# parallel: true # deploys the apps at once, as far as their `dependencies` allow';
-
 export const lenientSetting = 'strict: false # only warns of what Marathon 1.11 would refuse, ignore or never finish';
 
 export const isolateComment =
@@ -45,7 +43,6 @@ ${line('samples')}
 # Files or folders with Marathon definitions that \`up\` deploys.
 # apps:
 #   - marathon.json
-${parallelComment}
 # ${lenientSetting}
 
 ${isolateComment}

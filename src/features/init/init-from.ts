@@ -16,7 +16,7 @@ import type { DefinitionText } from '../definitions/parse.ts';
 import { shellVariableOf } from '../definitions/variables.ts';
 import { listReplacedVariables } from '../loading/read.ts';
 import { formatInline } from '../preflight/findings.ts';
-import { type InitSettings, isolateComment, lenientSetting, parallelComment, worktreesComment } from './init-file.ts';
+import { type InitSettings, isolateComment, lenientSetting, worktreesComment } from './init-file.ts';
 import { applyProposals } from './init-proposals.ts';
 import { proposeCompileSteps } from './internal/compile-steps.ts';
 import { listCompileWarnings } from './internal/compile-warnings.ts';
@@ -170,7 +170,6 @@ function formatFile(
     `name: ${formatInline(name)}`,
     worktreesComment,
     ...formatApps(proposal.apps),
-    ...(proposal.appCount > 1 ? [parallelComment] : []),
     proposal.violations.length > 0 ? lenientSetting : `# ${lenientSetting}`,
     ...(proposal.allowed ? [] : [isolateComment]),
     'samples: false',

@@ -9,7 +9,7 @@ import { runStep, type StepHandle } from '#support/steps/run-steps';
 import { fetchDeployedDefinitions } from '../../clients/workloads.ts';
 import { defaultCommandSeconds } from '../../config/settings.ts';
 import type { Preparation } from '../../config/types.ts';
-import { isStable, waitForWorkloads } from '../app-state/wait.ts';
+import { waitForWorkloads } from '../app-state/wait.ts';
 import { warnOfOtherCheckout } from '../builds/other-checkout.ts';
 import type { OperationContext } from '../context.ts';
 import { allApps } from '../definitions/definition.ts';
@@ -41,6 +41,8 @@ export interface PrepareOptions {
   /** The apps that get new tasks from the same source. */
   sameSourceIds?: readonly string[] | undefined;
   jobWatch?: JobWatch | undefined;
+  /** Due jobs wait for the command's earlier batches, which may have their database. */
+  turn: { mayRunJobs(): boolean; waitToRunJobs(): Promise<void> };
 }
 
 const pauses = { firstMs: 250, factor: 1 };
@@ -52,7 +54,7 @@ export async function prepareApps(
   batch: Batch,
   options: PrepareOptions,
 ): Promise<void> {
-  const { forcedJobs, jobWatch } = options;
+  const { forcedJobs, jobWatch, turn } = options;
   const commandSeconds = options.local.timeouts?.command ?? defaultCommandSeconds;
   const folder = folderOf(context, options.local);
   for (const { id, items, commands, jobs, record, inputs } of iterateAppJobs(context, destination, batch, options)) {
@@ -86,11 +88,21 @@ export async function prepareApps(
     };
     const hasOnlyOutputChanged = (files: FileStates) => jobWatch?.hasOnlyOutputChanged(id, folder, files);
     const lock = { id, command: 'its `prepare`', timeoutSeconds: commandSeconds };
-    await withAppLock(context, destination, lock, async () => {
-      if (forcedJobs?.has(id) || (await isDue(record, commands, inputs, hasOnlyOutputChanged)))
-        await runStep(context.progress, `prepare ${id}`, runJobs);
-      else context.progress.detail(`prepare ${id} is skipped, since nothing has changed; \`deploy --prepare\` runs it`);
-    });
+    /** @returns false if the jobs are due, but may not run yet */
+    const runIfDue = (mayRun: boolean) =>
+      withAppLock(context, destination, lock, async () => {
+        const areDue = forcedJobs?.has(id) || (await isDue(record, commands, inputs, hasOnlyOutputChanged));
+        if (!areDue)
+          context.progress.detail(`prepare ${id} is skipped, since nothing has changed; \`deploy --prepare\` runs it`);
+        else if (mayRun) await runStep(context.progress, `prepare ${id}`, runJobs);
+        return mayRun || !areDue;
+      });
+    // The lock isn't held during the wait, so another command may run the jobs meanwhile.
+    if (!(await runIfDue(turn.mayRunJobs()))) {
+      await turn.waitToRunJobs();
+      context.signal.throwIfAborted();
+      await runIfDue(true);
+    }
     context.signal.throwIfAborted();
   }
 }
@@ -139,7 +151,6 @@ async function waitForDependencies(
     });
   }
   const awaitedIds = await waitForWorkloads(marathon, {
-    condition: isStable,
     isSelected: isNeeded,
     cluster,
     listAwaited({ pendingIds }) {

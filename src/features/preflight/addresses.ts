@@ -31,7 +31,7 @@ interface Directory {
   findService: (name: string) => ParsedDefinition | undefined;
 }
 
-type Verdict = Pick<Finding, 'problem' | 'fix' | 'isExample' | 'access'> & { remedy?: string };
+type AddressProblem = Pick<Finding, 'problem' | 'fix' | 'isExample' | 'access'> & { remedy?: string };
 
 /** @param all the checked workloads, together with the others that the cluster runs */
 export function checkAddresses(
@@ -104,7 +104,7 @@ interface Use {
 }
 
 /** Returns what is wrong with an address, or undefined if it leads to something in the cluster or on this machine. */
-function judgeAddress(address: Address, use: Use, directory: Directory): Verdict | undefined {
+function judgeAddress(address: Address, use: Use, directory: Directory): AddressProblem | undefined {
   const { host } = address;
   const { config, tasks } = directory;
   const aliasTarget = directory.aliases.get(host);
@@ -125,7 +125,11 @@ function judgeAddress(address: Address, use: Use, directory: Directory): Verdict
 }
 
 /** An alias would hide a misspelt name here, which then fails in production. */
-function proposeSpelling(host: string, { workload }: Use, { definitions, config }: Directory): Verdict | undefined {
+function proposeSpelling(
+  host: string,
+  { workload }: Use,
+  { definitions, config }: Directory,
+): AddressProblem | undefined {
   const intended = findIntendedName(host, definitions, config.network.domain, workload.id);
   if (intended?.kind !== 'misspelt') return undefined;
   return {
@@ -135,7 +139,11 @@ function proposeSpelling(host: string, { workload }: Use, { definitions, config 
 }
 
 /** Judges a host that only an alias can bring into the cluster. */
-function judgeForeignName({ host, port, isCertain }: Address, use: Use, directory: Directory): Verdict | undefined {
+function judgeForeignName(
+  { host, port, isCertain }: Address,
+  use: Use,
+  directory: Directory,
+): AddressProblem | undefined {
   const leavesClusterProblem = `${host} leads out of the cluster, perhaps to production`;
   const problem = `nothing serves ${host}`;
   const access = decideHostAccess(directory.network, host, port);
@@ -155,7 +163,7 @@ function judgeForeignName({ host, port, isCertain }: Address, use: Use, director
   return isCertain && !mayBeContainer ? redirectByHand(host, problem, use, directory) : undefined;
 }
 
-function judgeAlias(host: string, target: string, { config, tasks }: Directory): Verdict | undefined {
+function judgeAlias(host: string, target: string, { config, tasks }: Directory): AddressProblem | undefined {
   const parsed = parseAliasTarget(target, config.network.domain);
   const names = 'ids' in parsed ? parsed.ids.map(hostnameOf) : [];
   if (names.length === 0 || names.some((name) => tasks.has(name) || isDeployedLater(name, config))) return undefined;
@@ -166,7 +174,10 @@ function judgeAlias(host: string, target: string, { config, tasks }: Directory):
 }
 
 /** Finds an address with the standard port of a cluster service that was moved, because an app needs that port. */
-function judgeClusterPort({ host, port }: Address, { ports, network }: LocalCluster['config']): Verdict | undefined {
+function judgeClusterPort(
+  { host, port }: Address,
+  { ports, network }: LocalCluster['config'],
+): AddressProblem | undefined {
   const [name, actualPort] = Object.entries(ports).find(([key]) => standardPorts[key as PortName] === port) ?? [];
   if (!actualPort || actualPort === port || !host.endsWith(`.${network.domain}`) || host.startsWith('slave.'))
     return undefined;
@@ -190,7 +201,7 @@ function serviceNameIn(host: string): string | undefined {
   return name ?? (/\.(consul|thisdcos\.directory)$/.test(host) ? host : undefined);
 }
 
-function judgeMesosName({ host, port }: Address, use: Use, directory: Directory): Verdict | undefined {
+function judgeMesosName({ host, port }: Address, use: Use, directory: Directory): AddressProblem | undefined {
   const { config, tasks } = directory;
   const [, name = '', viaAgent] =
     /^(.+)\.marathon(\.slave)?$/.exec(host.slice(0, -config.network.domain.length - 1)) ?? [];
@@ -239,7 +250,7 @@ function redirectByHand(
   problem: string,
   { workload, field, value }: Use,
   { config }: Directory,
-): Verdict {
+): AddressProblem {
   const standIn = `APP.marathon.${config.network.domain}`;
   const note = `Replace APP by the app that stands in for it${isIPv4(host) ? ', such as db.shop for /shop/db' : ''}.`;
   const toVerdict = (fix: Fix) => ({

@@ -9,6 +9,7 @@ import { fetchDeployedDefinitions } from '../../clients/workloads.ts';
 import type { OperationContext } from '../context.ts';
 import type { Definitions } from '../definitions/definition.ts';
 import { listRemovedByGroup } from '../definitions/group-removals.ts';
+import { catalogGroup, samplesGroup } from '../definitions/own-groups.ts';
 import { toAppDefinition } from '../definitions/responses.ts';
 import { openSecretStore } from '../secrets/cluster-secrets.ts';
 import type { Destination } from '../targets/destination.ts';
@@ -63,31 +64,32 @@ export async function findProblems(
   if (!running || !listProjectApps) return omitRefusedAddresses(findings);
   const replacedIds = new Set(workloads.map(({ id }) => id));
   const deployed = [...remaining.filter(({ id }) => !replacedIds.has(id)), ...workloads];
-  const { network } = cluster.record.config;
-  const input = { definitions, workloads, deployed, network, listProjectApps };
+  const { network, catalog, samples } = cluster.record.config;
+  const upcomingGroups = [...(catalog.length > 0 ? [catalogGroup] : []), ...(samples ? [samplesGroup] : [])];
+  const input = { definitions, workloads, deployed, network, upcomingGroups, listProjectApps };
   return omitRefusedAddresses(await explainUndeployedApps(findings, input));
 }
 
 /**
  * Checks the apps as Marathon has them now, to find out why their deployment is stuck.
  * @param roots the apps and groups of the deployment
- * @param earlierApps the apps and groups that the same command deployed earlier, which also take capacity;
+ * @param otherApps the other apps and groups that the command has deployed, which also take capacity;
  * undefined if the command deploys no definitions
  */
 export async function findDeploymentProblems(
   context: OperationContext,
   { cluster, marathon }: Destination,
   roots: readonly string[],
-  earlierApps: readonly string[] | undefined,
+  otherApps: readonly string[] | undefined,
 ): Promise<Finding[]> {
   if (!cluster) return [];
   const isIn = (ids: readonly string[], id: string) => ids.some((root) => isIdInGroup(id, root));
   const workloads = await fetchParsedDefinitions(marathon);
-  const earlierWorkloads = workloads.filter(({ id }) => isIn(earlierApps ?? [], id) && !isIn(roots, id));
-  const deployedWorkloads = [...earlierWorkloads, ...workloads.filter(({ id }) => isIn(roots, id))];
+  const otherWorkloads = workloads.filter(({ id }) => isIn(otherApps ?? [], id) && !isIn(roots, id));
+  const deployedWorkloads = [...otherWorkloads, ...workloads.filter(({ id }) => isIn(roots, id))];
   const findings = await findWorkloadProblems(context, cluster, deployedWorkloads, workloads);
   const causes = findings.filter(({ app, kind, blocks }) => isIn(roots, app) && (blocks || kind === 'uri'));
-  return earlierApps ? causes : causes.map(withoutPatchAdvice);
+  return otherApps ? causes : causes.map(withoutPatchAdvice);
 }
 
 function findChangedPrograms({ record, runtime, plan }: Cluster, workloads: readonly ParsedDefinition[]): Finding[] {

@@ -21,23 +21,28 @@ export function createNeedFinder(files: readonly Definitions[], network: NameSet
   // Of two definitions with one id, the later one is deployed.
   const filesById = new Map(files.flatMap((file) => allApps(file).map(({ id }) => [id, file] as const)));
   const ids = [...filesById.keys()];
-  const { workloads } = parseDefinitions(files);
-  const findOwners = createOwnerFinder(files, workloads, network);
+  const findNamedApps = createNamedAppFinder(files, network);
   return (id) => {
     // Another file may define a group around the app.
     const roots = files.flatMap((file) =>
       listDependencies(file === filesById.get(id) ? file : { apps: [], groups: file.groups }, id),
     );
-    const dependencies = ids.filter((each) => roots.some((root) => isIdInGroup(each, root)));
-    const addresses = workloads
-      .filter((workload) => workload.id === id)
-      .map(omitServiceLabels)
-      .flatMap(listAddresses);
-    return [
-      ...dependencies.map((each) => ({ id: each })),
-      ...addresses.flatMap((address) => findOwners(address).map((owner) => ({ id: owner, field: address.field }))),
-    ].filter((need) => need.id !== id);
+    const dependencies = ids.filter((each) => each !== id && roots.some((root) => isIdInGroup(each, root)));
+    return [...dependencies.map((each) => ({ id: each })), ...findNamedApps(id)];
   };
+}
+
+/** Returns a function that lists the other apps and pods of the files whose addresses one of them names. */
+export function createNamedAppFinder(files: readonly Definitions[], network: NameSettings): (id: string) => Need[] {
+  const { workloads } = parseDefinitions(files);
+  const workloadsById = Map.groupBy(workloads, ({ id }) => id);
+  const findOwners = createOwnerFinder(files, workloads, network);
+  return (id) =>
+    (workloadsById.get(id) ?? [])
+      .map(omitServiceLabels)
+      .flatMap(listAddresses)
+      .flatMap((address) => findOwners(address).map((owner) => ({ id: owner, field: address.field })))
+      .filter((need) => need.id !== id);
 }
 
 /** Returns a function that lists the apps and pods that an address leads to. */

@@ -1,4 +1,4 @@
-// Finds the apps that need one of the project's apps which isn't deployed.
+// Finds the apps that need one of the project's apps which isn't deployed, or depend on one that exists nowhere.
 
 import { isIdInGroup } from '#protocols/marathon/definition/path-id';
 import { listStrings } from '#support/values/list-strings';
@@ -22,6 +22,8 @@ export interface UndeployedAppsInput {
   /** The apps and pods that the cluster has after the deployment. */
   deployed: readonly ParsedDefinition[];
   network: NameSettings;
+  /** The groups that `up` fills after it has checked the definitions, such as that of the catalog. */
+  upcomingGroups?: readonly string[];
   /** Is only called if the deployed apps leave a need open. */
   listProjectApps(): Promise<readonly ProjectApp[]>;
 }
@@ -38,7 +40,10 @@ export async function explainUndeployedApps(
   if (needs.length === 0) return [...findings];
   const deployedIds = new Set(input.deployed.map(({ id }) => id));
   const undeployed = (await input.listProjectApps()).filter(({ id }) => !deployedIds.has(id));
-  const facts = needs.flatMap((need) => judgeNeed(need, undeployed, input.network));
+  const facts = needs.flatMap((need) => [
+    ...judgeNeed(need, undeployed, input.network),
+    ...checkExistence(need, undeployed, input),
+  ]);
   const others = findings.flatMap((finding) => {
     const isExplained = facts.some(({ app, host }) => app === finding.app && host && host === finding.host);
     return isExplained ? keepAliasAdvice(finding, input.network) : finding;
@@ -105,6 +110,15 @@ function judgeNeed(need: Need, undeployed: readonly ProjectApp[], { domain }: Na
       .map(({ id }) => report(id, { problem: `it depends on ${id}` }));
   const [app] = findAppsByName(need.host, undeployed, domain);
   return app ? [report(app.id, { host: need.host, problem: `${need.host} is a name of ${app.id}` })] : [];
+}
+
+/** Marathon ignores a dependency on an id that it doesn't have, so a typing mistake would only show in the order. */
+function checkExistence(need: Need, undeployed: readonly ProjectApp[], input: UndeployedAppsInput): Finding[] {
+  if (!('root' in need) || input.upcomingGroups?.some((group) => isIdInGroup(need.root, group))) return [];
+  if ([...input.deployed, ...undeployed].some(({ id }) => isIdInGroup(id, need.root))) return [];
+  const problem = `it depends on ${need.root}, which neither the project nor the cluster has, so it doesn't wait for that`;
+  const remedy = 'Correct the id, or add that app.';
+  return [createFinding(need.workload, { kind: 'address', field: need.field, problem, remedy })];
 }
 
 /** A virtual host leads out of the cluster even once its app is deployed, unless it is an alias of the load balancer. */

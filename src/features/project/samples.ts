@@ -8,7 +8,8 @@ import type { OpenCluster } from '../../cluster/context.ts';
 import type { PlannedRecord } from '../../cluster/state/record.ts';
 import { componentsIn, hasService } from '../../topology/services.ts';
 import type { Allocation } from '../../topology/types.ts';
-import { sampleDefinitions, samplesGroup } from '../definitions/samples.ts';
+import { samplesGroup } from '../definitions/own-groups.ts';
+import { sampleDefinitions } from '../definitions/samples.ts';
 import type { Deployment } from '../rollout/run-deployment.ts';
 
 /** The package's templates. */

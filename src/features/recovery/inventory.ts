@@ -5,7 +5,7 @@ import { parseVolume } from '#protocols/marathon/persistence-id';
 import type { StopTimes } from '#protocols/marathon/stop-times';
 import { countDesiredInstances, definitionOf, type Workload } from '#protocols/marathon/workload';
 import type { AgentState } from '../../cluster/data/agent-requests.ts';
-import { isFullyRunning } from '../app-state/counts.ts';
+import { isSettled } from '../app-state/counts.ts';
 import { describeMount, listWritableMounts } from '../definitions/mounts.ts';
 import { toAppDefinition } from '../definitions/responses.ts';
 import type { WorkloadDefinition } from '../definitions/shape.ts';
@@ -63,7 +63,7 @@ export function toScalableApp(workload: Workload): ScalableApp {
     definition: toAppDefinition(workload),
     version: definitionOf(workload).version,
     instances: countDesiredInstances(workload),
-    isHealthy: isFullyRunning(workload),
+    isHealthy: isSettled(workload),
   };
 }
 

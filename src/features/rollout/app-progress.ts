@@ -17,9 +17,12 @@ interface Observed {
   diagnoses: readonly Diagnosis[];
   /** The apps whose tasks are killed again and again. */
   killedIds: readonly string[];
+  /** Whether another deployment may be the reason why the apps don't run. */
+  isExcused?: boolean;
 }
 
-export function listAppProgress({ workloads, deployments, diagnoses, killedIds }: Observed): Map<string, AppProgress> {
+export function listAppProgress(observed: Observed): Map<string, AppProgress> {
+  const { workloads, deployments, diagnoses, killedIds, isExcused } = observed;
   const laterActions = deployments.flatMap(({ steps, currentStep }) =>
     steps.slice(currentStep).flatMap(({ actions }) => actions),
   );
@@ -27,7 +30,7 @@ export function listAppProgress({ workloads, deployments, diagnoses, killedIds }
     const { id } = workload;
     if (laterActions.some((action) => (action.app ?? action.pod) === id)) return 'queued';
     const kind = diagnoses.find(({ app }) => app === id)?.kind;
-    if (kind === 'ended' || kind === 'unplaced' || killedIds.includes(id)) return 'broken';
+    if (!isExcused && (kind === 'ended' || kind === 'unplaced' || killedIds.includes(id))) return 'broken';
     return kind !== undefined || (!isPodStatus(workload) && hasOldTasks(workload)) ? 'starting' : 'up';
   };
   return new Map(workloads.map((workload) => [workload.id, judge(workload)]));

@@ -33,6 +33,7 @@ import { readStateBefore, type StateBefore } from './internal/rollback-plan.ts';
 import { createTimeToStop, type TimeToStop } from './internal/time-to-stop.ts';
 import { formatKillNotice, formatTimeLeft } from './internal/wait-notice.ts';
 import { withHealthyTasksKept } from './keep-healthy-tasks.ts';
+import type { Peer } from './peers.ts';
 import { withScheduledIdsRecorded } from './scheduled-instances.ts';
 import { withStartAdvice } from './start-advice.ts';
 import { submitWhenUnlocked, withNoteIfUnreachable } from './submit-when-unlocked.ts';
@@ -51,6 +52,10 @@ import {
 /** How a deployment ended or, if nobody waited for that, only its id and version. */
 export type Deployed = DeploymentOutcome | DeploymentResult;
 
+/** Whether a deployment has succeeded, and changed anything that another app could have been waiting for. */
+export const hasStartedApps = (deployed: Deployed): boolean =>
+  'state' in deployed && deployed.state === 'success' && deployed.apps.length > 0;
+
 /** A change to submit to Marathon, and the apps to wait for. */
 export interface Deployment extends RollbackPreparation {
   /** The title of the progress step. */
@@ -58,8 +63,12 @@ export interface Deployment extends RollbackPreparation {
   /** The apps and groups that must run in the end, whether or not the change affects them. */
   apps: readonly string[];
   change: MarathonChange;
-  /** What the same command has deployed before, which also takes capacity. It is absent if no definitions are read. */
-  earlierApps?: readonly string[];
+  /** Lists what else the command has deployed so far, which also takes capacity. It is absent if no definitions are read. */
+  listOtherApps?(): readonly string[];
+  /** Its place among the deployments that the command runs at the same time. */
+  peer?: Peer | undefined;
+  /** Is called when Marathon has accepted a change. */
+  onStored?: (() => void) | undefined;
   /** The apps and pods whose time to stop the command has requested with `withGracePeriods`. */
   appsWithGracePeriods?: readonly string[];
   /** The apps and groups that the command changes next, so that their cancelled upgrades needn't begin again. */
@@ -136,8 +145,9 @@ interface DeploymentRun {
   timeToStop: TimeToStop;
 }
 
-/** The time that tasks take to stop must not use up the user's timeout. */
-const deadlineOf = (run: DeploymentRun): number => run.deadline + run.timeToStop.countStoppingMs();
+/** Neither the time that tasks take to stop nor the wait for other deployments uses up the user's timeout. */
+const deadlineOf = ({ deadline, timeToStop, deployment }: DeploymentRun): number =>
+  deadline + timeToStop.countStoppingMs() + (deployment.peer?.countExcusedMs() ?? 0);
 
 /**
  * Submits a change, waits until its apps run, and shows the progress as one step.
@@ -189,13 +199,15 @@ async function prepareRun(
   const preparationMs = destination.timeout?.restart() ?? 0;
   const deadline = performance.now() + Math.max(0, options.timeoutSeconds * 1000 - preparationMs);
   const interruptMessage = adaptCommands`'${deployment.title}' goes on without this command while the cluster runs. \`devcluster apps\` shows how; a corrected definition takes its place.`;
+  const timeToStop = createTimeToStop(context, destination, deployment.appsWithGracePeriods);
+  deployment.peer?.beginWait(() => deadline + timeToStop.countStoppingMs());
   return {
     ...request,
     snapshot,
     deadline,
     interruptMessage,
     reasons: createReasonLines(context.progress, context.signal),
-    timeToStop: createTimeToStop(context, destination, deployment.appsWithGracePeriods),
+    timeToStop,
   };
 }
 
@@ -235,6 +247,7 @@ async function submitAndRecord(run: DeploymentRun, change: MarathonChange): Prom
   run.deploymentId = result.deploymentId;
   run.removedEarlier ??= result.removedEarlier;
   ownDeployments.begin(run.deploymentId);
+  run.deployment.onStored?.();
   // The command may have been interrupted, or have timed out, before Marathon responded.
   if (context.signal.aborted || run.hasEnded) ownDeployments.leave(run.deploymentId);
   context.interruptMessages?.add(run.interruptMessage);
@@ -317,15 +330,21 @@ async function restartCancelledUpgrades(
 /** @param verifiedApps the apps and groups that must really run before the deployment counts as a success */
 function createWaitOptions(run: DeploymentRun, verifiedApps: readonly string[]): DeploymentWaitOptions {
   const { context, destination, step, timeToStop, appsNeedingNoPull } = run;
-  const { apps, earlierApps } = run.deployment;
+  const { apps, listOtherApps, peer } = run.deployment;
   const { timeoutSeconds, timeoutSetting, stayUpMs = defaultStayUpMs, mayEnd, logsInstanceChanges } = run.options;
   const findProblems = async () =>
-    (await import('../preflight/find-problems.ts')).findDeploymentProblems(context, destination, apps, earlierApps);
+    (await import('../preflight/find-problems.ts')).findDeploymentProblems(
+      context,
+      destination,
+      apps,
+      listOtherApps?.(),
+    );
   const evidence = createDestinationEvidence(destination, { detail: context.progress.detail });
   return {
     timeoutMs: timeoutSeconds * 1000,
     deadline: run.deadline,
     countStoppingMs: timeToStop.countStoppingMs,
+    peer,
     timeoutSetting,
     isClusterRemoved: run.options.isClusterRemoved,
     isOutputShown: run.options.watch?.isOutputShown,

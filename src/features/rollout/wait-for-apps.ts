@@ -13,9 +13,9 @@ import { readCpuContention } from '#support/time/cpu-contention';
 import type { OpenCluster } from '../../cluster/context.ts';
 import { computeStartTimeout } from '../../cluster/readiness/wait.ts';
 import { outageOf } from '../../cluster/status.ts';
-import { listDeploymentIds } from '../app-state/counts.ts';
+import { isServing, listDeploymentIds } from '../app-state/counts.ts';
 import { computeStayUpMs } from '../app-state/stay-up.ts';
-import { isServed, type WorkloadCheck, waitForWorkloads } from '../app-state/wait.ts';
+import { type WorkloadCheck, waitForWorkloads } from '../app-state/wait.ts';
 import type { OperationContext } from '../context.ts';
 import { createDestinationEvidence } from '../diagnosis/create-evidence.ts';
 import { type Diagnosis, diagnoseApps } from '../diagnosis/diagnose.ts';
@@ -127,7 +127,7 @@ async function pollApps(context: OperationContext, cluster: StartedCluster, dead
   };
   const wait = async (timeoutMs: number, pauses: () => number) => {
     const waiting = waitForWorkloads(destination.marathon, {
-      condition: isServed,
+      condition: isServing,
       isSelected: ({ id }) => !cluster.awaitedApp || id === cluster.awaitedApp,
       cluster: destination.cluster,
       listAwaited,

@@ -6,7 +6,7 @@ import { listAffectedIds } from '#protocols/marathon/workload';
 import { graceMs, withDeadline } from '#support/async/deadline';
 import { untilAborted } from '#support/async/promises';
 import { retry } from '#support/async/retry';
-import { fallBackTo } from '#support/ignored-errors';
+import { fallBackTo, publishIgnoredError } from '#support/ignored-errors';
 import { isUnreachable } from '../../clients/http.ts';
 import type { MarathonClient } from '../../clients/marathon.ts';
 import { createNoResponseError, createUnconfirmedChangeError } from '../../clients/timeout.ts';
@@ -101,6 +101,7 @@ export async function trackDeployment(
     removed,
     onInstance: options.onInstance ?? (() => {}),
     nodeAt: options.verification?.evidence.nodes?.nodeAt,
+    readExcusedUntil: options.peer?.readLastSuccess,
     readLoad: options.readLoad,
   });
   return {
@@ -125,11 +126,22 @@ export async function finishDeployment(state: DeploymentState, end: DeploymentEn
   const { verification } = state.options;
   if (end.state === 'success' && verification && !verification.mayEnd)
     await waitForGoal(state, { end, stayUpMs: verification.stayUpMs });
-  if (end.state === 'success') for (const warning of await waitForWarnings(state)) state.options.onWarning?.(warning);
+  if (end.state === 'success') {
+    const [warnings] = await Promise.all([
+      waitForWarnings(state),
+      awaitResponse(state, excuseCrashes(state.client, state.progress.listExcusedApps())).catch(publishIgnoredError),
+    ]);
+    for (const warning of warnings) state.options.onWarning?.(warning);
+  }
   const { deploymentId: id, version, removedEarlier } = state.result;
   const seconds = countSecondsSince(state.startedAt);
   const { failedTask } = state.progress;
   return { id, version, seconds, ...addRemovals(end, removedEarlier), ...(failedTask ? { failedTask } : {}) };
+}
+
+/** Keeps the crashes from before another app ran from making these apps `degraded`. */
+async function excuseCrashes(client: MarathonClient, ids: readonly string[]): Promise<void> {
+  await Promise.all(ids.map((id) => client.excuseCrashes(id)));
 }
 
 /** The deployment has succeeded, so its timeout and Ctrl-C only end this wait. */

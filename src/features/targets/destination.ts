@@ -21,6 +21,7 @@ import { listShellValues } from '../definitions/variables.ts';
 import type { SecretSources } from '../secrets/configured.ts';
 import { type FailedVersions, openFailedVersions } from './failed-versions.ts';
 import { withMaskedMessages } from './internal/masked-messages.ts';
+import { createObserver } from './internal/observer.ts';
 import { type OwnDeployments, trackOwnDeployments } from './own-deployments.ts';
 import { isClusterStrict } from './strictness.ts';
 import type { AppTarget, NamedTarget } from './targets.ts';
@@ -70,7 +71,7 @@ export function createClusterDestination(
   return {
     name,
     url: plan.endpoints.marathon[0] ?? '',
-    marathon: withMaskedMessages(marathon, listShellValues(record.config.variables, env)),
+    marathon: createObserver(withMaskedMessages(marathon, listShellValues(record.config.variables, env))),
     mesos: async () => mesos,
     ownDeployments: trackOwnDeployments(join(folder, 'deployments'), false),
     ...(runsUpstream(plan, 'marathon') && { failedVersions: openFailedVersions(join(folder, 'failed-versions')) }),
@@ -120,7 +121,7 @@ export async function targetEndpoint(context: OperationContext, target: AppTarge
 export async function openTarget(context: OperationContext, target: NamedTarget): Promise<Destination> {
   const { name, url } = target;
   const endpoint = await targetEndpoint(context, target);
-  const marathon = withoutOwnRoutes(createMarathonClient(endpoint));
+  const marathon = createObserver(withoutOwnRoutes(createMarathonClient(endpoint)));
   return {
     name,
     url,

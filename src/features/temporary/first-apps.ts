@@ -5,7 +5,7 @@ import type { OpenCluster } from '../../cluster/context.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import { runRepositoryCommand } from '../checkout/repository-command.ts';
 import type { OperationContext } from '../context.ts';
-import { type Definitions, omitApps } from '../definitions/definition.ts';
+import type { Definitions } from '../definitions/definition.ts';
 import { clusterValuesOf } from '../loading/cluster-values.ts';
 import { listChangedIds } from '../loading/problems.ts';
 import { warnOfSharedMounts } from '../loading/shared-mounts.ts';
@@ -46,28 +46,18 @@ export async function deployFirstApps(
   if (configFile) await warnOfSharedMounts(context, cluster.record, desired.definitions);
   const record = context.testFiles && openDeployedInputs(context, plan.name);
   const deployedInputs = await record?.read();
-  const {
-    changes,
-    inputs = new Map(),
-    ...planned
-  } = await planProject(context, destination, project, desired, deployedInputs);
-  // An app that was deleted after its deployment stays deleted until its inputs change.
-  const deletedIds = changes.flatMap(({ id, change }) =>
-    change === 'create' && deployedInputs?.has(id) && deployedInputs.get(id) === inputs.get(id) ? id : [],
-  );
-  const changedIds = listChangedIds(changes).filter((id) => !deletedIds.includes(id));
+  const planned = await planProject(context, destination, project, desired, { deployedInputs, isForTests: true });
+  const steps = planned.batches.flatMap((batch) => batch.steps);
+  // An app that stays deleted has no step, and keeps its inputs.
+  const createdIds = planned.changes.filter(({ change }) => change === 'create').map(({ id }) => id);
+  const deleted = [...(deployedInputs ?? [])].filter(([id]) => createdIds.includes(id));
+  const inputs = new Map([...deleted, ...steps.flatMap(({ id, inputs }) => (inputs ? [[id, inputs] as const] : []))]);
+  const changedIds = listChangedIds(steps);
   // If the deployment fails, the apps that it changes are compared with what runs, even after their edits are undone.
   await record?.write([...inputs].filter(([id]) => !changedIds.includes(id)));
-  const request = {
-    ...planned,
-    changes,
-    definitions: planned.definitions.map((file) => omitApps(file, deletedIds)),
-    restartedIds: changes.flatMap(({ id, action }) => (action.kind === 'replace' ? id : [])),
-  };
-  await deployProject(context, destination, project, request, {
+  await deployProject(context, destination, project, planned, {
     ...configuredTimeout(config),
     ...testDeployOptions,
-    together: true,
     force: record !== undefined,
     isFromObjects: apps.every((app) => typeof app !== 'string'),
     isClusterRemoved: !shouldKeepFailedCluster(context.env),

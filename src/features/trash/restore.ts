@@ -18,9 +18,9 @@ import { copyEntry, putEntry, readTrashes, removeEntry } from '../../cluster/dat
 import type { Journal, JournalRemoval, JournalVolume } from '../../cluster/state/snapshot-journal.ts';
 import { readDataLabel } from '../catalog/data-info.ts';
 import { adoptRestoredData } from '../catalog/data-label.ts';
-import { catalogGroup } from '../catalog/installed.ts';
 import type { OperationContext } from '../context.ts';
 import { isPod } from '../definitions/definition.ts';
+import { catalogGroup } from '../definitions/own-groups.ts';
 import { declaredVolumes } from '../definitions/volumes.ts';
 import { restoreCommand } from '../recovery/restore-command.ts';
 import { createSession, type Session, type SessionOptions, withLockedSession } from '../recovery/session.ts';

@@ -49,19 +49,19 @@ export async function forgetRecoveredVersions(
 
 async function listWorkingVersions(marathon: MarathonClient, id: string): Promise<(string | undefined)[]> {
   const app = await ifFound(marathon.app(id));
-  if (app) return isWorking(app) ? [app.version, app.versionInfo?.lastConfigChangeAt] : [];
+  if (app) return hasProvenVersion(app) ? [app.version, app.versionInfo?.lastConfigChangeAt] : [];
   const pod = (await marathon.pods()).find((each) => each.id === id);
-  return pod && isPodWorking(pod) ? [pod.spec.version] : [];
+  return pod && hasProvenPodVersion(pod) ? [pod.spec.version] : [];
 }
 
-function isPodWorking(pod: PodStatus): boolean {
+function hasProvenPodVersion(pod: PodStatus): boolean {
   const { status, instances, spec, terminationHistory } = pod;
   if (status !== 'STABLE' || !instances.some((each) => isCurrentInstance(pod, each))) return false;
   return spec.containers.some(({ healthCheck }) => healthCheck) || !terminationHistory?.length;
 }
 
 /** Without health checks, an app in a crash loop has running tasks too, so none of them may have failed. */
-function isWorking(app: AppInfo): boolean {
+function hasProvenVersion(app: AppInfo): boolean {
   const { instances, deployments = [], tasks = [], tasksHealthy = 0, tasksRunning = 0, lastTaskFailure } = app;
   const changedAt = app.versionInfo?.lastConfigChangeAt ?? app.version;
   // A cancelled upgrade leaves tasks of the earlier version.

@@ -1,6 +1,6 @@
 // The present state of the apps that `deploy --watch` follows. The command shows it below the output.
 
-import type { Verdict } from '../app-state/state.ts';
+import type { StateWithDetail } from '../app-state/state.ts';
 
 export interface WatchStatus {
   /** What concerns all apps, such as a lost node or a save that couldn't be read. */
@@ -13,7 +13,7 @@ export interface StatusProblem {
   hint?: string | undefined;
 }
 
-export interface AppStatus extends Verdict {
+export interface AppStatus extends StateWithDetail {
   id: string;
   /** How many instances run, and how many should. It is absent if that isn't known, or if the app doesn't exist. */
   instances?: { running: number; desired: number } | undefined;

@@ -67,7 +67,7 @@ async function project(id: string, url = mesos.marathon.url) {
     async deploy(options = {}) {
       const paths = [join(cwd, 'app.json')];
       const planned = await planDeployment(context, destination, { paths, image: { build: 'never' } });
-      return deployDefinitions(context, destination, { definitions: planned.definitions }, { ...limits, ...options });
+      return deployDefinitions(context, destination, planned, { ...limits, ...options });
     },
     rollback: async (to?: string) => run(await planRollback(context, marathon, id, to)),
     follow: (hint = '') => execSync(/`(git .*?)`/.exec(hint)?.[1] ?? 'false', { stdio: 'ignore' }),

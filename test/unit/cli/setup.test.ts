@@ -22,11 +22,6 @@ describe('the file that init writes', () => {
     expect(Object.keys(all.raw)).toEqual(expect.arrayContaining(['apps', 'secrets', 'components', 'timeouts']));
   });
 
-  it('offers `parallel` as a comment', () => {
-    expect(formatInitFile(answers)).toMatch(/^# parallel: true # /m);
-    expect(formatInitFile(answers)).toMatch(/^# strict: false # /m);
-  });
-
   it('names the cluster after the folder, whatever that is called', async () => {
     expect(toClusterName('My Shop_2')).toBe('my-shop-2');
     expect(toClusterName('2016')).toBe('dev');

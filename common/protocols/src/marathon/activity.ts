@@ -74,6 +74,8 @@ export interface CrashActivity extends TaskActivity {
   /** Set if a SIGKILL that nobody has asked for or explained has ended a task with a memory limit. */
   mayBeOutOfMemory?: true;
   line?: string;
+  /** Set if the app has run since, after other apps that were deployed with it had come up. */
+  isExcused?: true;
   /** The longest time that one of the tasks was up. */
   upMs: number;
 }

@@ -90,6 +90,7 @@ export function addOrCountEntry(
       (each) =>
         each.type === content.type &&
         each.version === content.version &&
+        !('isExcused' in each) &&
         withoutIds(each.message) === withoutIds(content.message) &&
         log.now() - Date.parse(each.at) < foldWithinMs,
     );
@@ -127,6 +128,15 @@ type SingleOccurrence<T> = Omit<T, 'count' | 'firstAt'>;
 export function markEntryChanged(log: ActivityLog, entry: ActivityEntry): void {
   entry.revision = nextRevision(log);
   log.onChange(appOfEntry(entry));
+}
+
+/** A later crash gets an entry of its own, so that these don't hide it. */
+export function excuseCrashEntries(log: ActivityLog, app: PathId, version: string): void {
+  for (const entry of entriesOf(log, app)) {
+    if (entry.type !== 'crash' || entry.version !== version) continue;
+    entry.isExcused = true;
+    markEntryChanged(log, entry);
+  }
 }
 
 export function clearEntries(log: ActivityLog, group: PathId): void {

@@ -37,7 +37,7 @@ import {
   updateVersionFailure,
 } from './apps.ts';
 import { fetchLastLines, type LastLineState } from './last-lines.ts';
-import { type ActivityLog, addEntry, clearEntries, createActivityLog, entriesOf } from './log.ts';
+import { type ActivityLog, addEntry, clearEntries, createActivityLog, entriesOf, excuseCrashEntries } from './log.ts';
 import { type AgentList, computeAgentPollDelay, recordAgents, recordNodePresent, recordNodesLost } from './nodes.ts';
 import { type StoredActivity, saveActivity } from './store.ts';
 
@@ -51,6 +51,8 @@ export interface ActivityRecorder {
   /** Brings the entries that the query selects up to date, and passes the changes to the writer. */
   update(query: ActivityQuery): Promise<void>;
   read(query: ActivityQuery): ActivityEntry[];
+  /** Marks the crashes of an app's present version as excused, and passes that to the writer at once. */
+  excuseCrashes(app: PathId): void;
   /** Removes the entries of a group or an app, and passes that to the writer at once. */
   clear(group: PathId): void;
   /** Passes the unsaved entries to the writer, and stops recording. */
@@ -143,6 +145,11 @@ export function createActivityRecorder(options: RecorderOptions): ActivityRecord
       [...activity.entries.values()]
         .flatMap((all) => all.filter((entry) => matchesQuery(entry, query)))
         .sort(compareActivityByTime),
+    excuseCrashes(app) {
+      const spec = marathon().specs.get(app);
+      if (spec) excuseCrashEntries(activity, app, spec.versionInfo.lastConfigChangeAt);
+      writeUnsaved(state);
+    },
     clear(group) {
       clearEntries(activity, group);
       writeUnsaved(state);

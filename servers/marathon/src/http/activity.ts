@@ -8,6 +8,7 @@ export function activityRoutes(context: ApiContext): Route[] {
   const path = new RegExp(`^${activityPath}$`);
   return bindRoutes(context, [
     ['GET', path, readActivity],
+    ['PATCH', path, excuseCrashes],
     ['DELETE', path, clearActivity],
   ]);
 }
@@ -22,6 +23,15 @@ async function readActivity(context: ApiContext, request: HttpRequest): Promise<
   const body: Activity = { entries: activity.read(query), partial: false };
   await waitForWrites();
   return { status: 200, body };
+}
+
+/** Marks the crashes of an app's present version, which has only lacked other apps, and responds with its crashes. */
+async function excuseCrashes(context: ApiContext, request: HttpRequest): Promise<HttpResult> {
+  const { activity, waitForWrites } = context.scheduler();
+  const app = readAppParameter(request);
+  activity.excuseCrashes(app);
+  await waitForWrites();
+  return { status: 200, body: { entries: activity.read({ app, type: 'crash' }), partial: false } satisfies Activity };
 }
 
 /** Responds with the removed entries after the removal is stored, so that the next leader won't have them either. */

@@ -33,22 +33,24 @@ interface CompletedChange {
 
 /** Runs the jobs of `prepare` that are due for the batch's apps. A target never runs any. */
 export async function runPrepareJobs(run: BatchRun): Promise<void> {
-  const { context, destination, request, options, batch, keptIds } = run;
+  const { context, destination, request, options, batch, steps, turn, keptIds } = run;
   const { cluster } = destination;
-  const { definitions, local, forcedJobs, sameSourceIds } = request;
+  const { definitions, local, forcedJobs } = request;
   if (!cluster || !local?.prepare?.length) return;
   const { prepareApps } = await import('../../jobs/prepare.ts');
   const { timeoutSeconds, watch } = options;
   const jobSignal = watch?.jobSignal ?? context.signal;
-  const jobOptions = { local, forcedJobs, keptIds, sameSourceIds, timeoutSeconds, jobSignal, jobWatch: watch?.jobs };
+  const sameSourceIds = steps.filter(({ hasSameSource }) => hasSameSource).map(({ id }) => id);
+  const apps = { forcedJobs, keptIds, sameSourceIds };
+  const jobOptions = { ...apps, local, turn, timeoutSeconds, jobSignal, jobWatch: watch?.jobs };
   await withMaskedOutput(context, definitions, (masked) =>
     prepareApps(masked, { ...destination, cluster }, batch, jobOptions),
   );
 }
 
 /** Stops the batch's apps and pods that are to restart. A label makes Marathon forget their failures, until the batch removes it. */
-export async function stopRestartedApps({ context, destination, request, options, batch }: BatchRun): Promise<void> {
-  const ids = listIds(batch).filter((id) => request.restartedIds?.includes(id));
+export async function stopRestartedApps({ context, destination, options, steps }: BatchRun): Promise<void> {
+  const ids = [...new Set(steps.filter(({ stopsFirst }) => stopsFirst).map(({ id }) => id))];
   if (ids.length === 0) return;
   const running = await fetchDeployedDefinitions(destination.marathon);
   const stop = async (id: string) => {
@@ -68,23 +70,22 @@ export async function stopRestartedApps({ context, destination, request, options
 }
 
 /** Records what the batch's new tasks have started from, before a later job can write their files. */
-export async function recordNewTasks({ context, destination, request, options, batch }: BatchRun): Promise<void> {
+export async function recordNewTasks({ context, destination, options, batch, steps }: BatchRun): Promise<void> {
   // Under `--watch`, a compiler often writes a program while its app is starting.
   if (options.watch || context.signal.aborted) return;
-  const isChanged = (id: string) => request.changes?.find((each) => each.id === id)?.action.kind !== 'keep';
+  const isChanged = (id: string) => steps.find((each) => each.id === id)?.action.kind !== 'keep';
   const ids = allApps(batch).flatMap(({ id, definition }) =>
     definition.labels?.[sourceLabels.folder] && isChanged(id) ? id : [],
   );
   if (ids.length > 0) await recordBaselines(context, destination.cluster, ids);
 }
 
-const listIds = (batch: BatchRun['batch']): string[] => allApps(batch).map(({ id }) => id);
-
 /** Reads a group again, since it may have gained members after the plan, such as the catalog entries of the same `up`. */
 export async function completeChange({
   destination,
-  request: { protectedIds = [], changes = [] },
+  request: { protectedIds = [] },
   batch,
+  steps,
   change,
   keptIds = [],
 }: BatchRun): Promise<CompletedChange> {
@@ -93,9 +94,7 @@ export async function completeChange({
   const apps = batch.apps.filter(({ id }) => !keptIds.includes(id));
   if (!desired) return { change: apps.length > 0 ? toChange({ ...batch, apps }) : emptyChange, removedIds: [] };
   const running = await ifFound(destination.marathon.group(desired.id));
-  const startingIds = changes.flatMap(({ id, action: { kind } }) =>
-    kind === 'create' || kind === 'replace' ? id : [],
-  );
+  const startingIds = steps.flatMap(({ id, action: { kind } }) => (kind === 'create' || kind === 'replace' ? id : []));
   const isProtected = ({ id }: { id: string }) => protectedIds.some((root) => isIdInGroup(id, root));
   const kept = (running ? listMembers(running) : []).filter(({ id }) => keptIds.includes(id));
   const runningDefinitions = new Map(kept.map((member) => [member.id, toAppDefinition(member)]));
@@ -107,10 +106,10 @@ export async function completeChange({
 
 /** Says what becomes of the data of apps that the batch's group no longer has. */
 export async function announceRemovals(
-  { context, destination, batch, request: { changes = [] } }: BatchRun,
+  { context, destination, batch, steps }: BatchRun,
   removedIds: string[],
 ): Promise<VolumeLoss[]> {
-  const isNew = (id: string) => changes.some((each) => each.id === id && each.action.kind === 'create');
+  const isNew = (id: string) => steps.some((each) => each.id === id && each.action.kind === 'create');
   const createdIds = allApps(batch).flatMap(({ id, definition }) =>
     isNew(id) && declaredVolumes(definition).length > 0 ? id : [],
   );
@@ -128,9 +127,16 @@ export function submitBatch(
   { change, removedIds }: CompletedChange,
   losses: readonly VolumeLoss[],
 ): Promise<Deployed> {
-  const { context, destination, request, options, roots } = run;
+  const { context, destination, request, options, roots, turn } = run;
   const title = formatTitle(request, roots);
-  const deployment = { title, apps: run.awaitedApps ?? roots, change, earlierApps: run.earlierRoots };
+  const deployment = {
+    title,
+    apps: run.awaitedApps ?? roots,
+    change,
+    listOtherApps: turn.listOtherRoots,
+    peer: turn.peer,
+    onStored: () => turn.reach('stored'),
+  };
   return withMaskedOutput(context, request.definitions, async (masked) => {
     if (losses.length === 0 && !options.rollback) return runDeployment(masked, destination, deployment, options);
     const { keepDataOfFailedApps, runRemoval } = await import('../../trash/remove.ts');

@@ -6,7 +6,7 @@ import { messageOf } from '#support/errors';
 import { folderContains } from '#support/files/links';
 import { fetchWorkloads } from '../../../clients/workloads.ts';
 import type { OperationContext } from '../../context.ts';
-import { allApps, isPod } from '../../definitions/definition.ts';
+import { allApps } from '../../definitions/definition.ts';
 import { toLocalSettings } from '../../definitions/local-settings.ts';
 import type { RenderedDefinitions } from '../../definitions/render.ts';
 import { warnOfForeignEntries } from '../../jobs/foreign-entry-warning.ts';
@@ -27,10 +27,12 @@ import { forgetRecoveredVersions } from '../../versions/seen-failures.ts';
 import { recordAliases } from '../../versions/stored-aliases.ts';
 import { createTargetUseFinder } from '../../versions/target-tags.ts';
 import { adviseRemovingOrphans, trackOrphans } from '../orphans.ts';
+import { planBatches } from '../plan-batches.ts';
 import { type PlannedFiles, planFiles } from '../plan-files.ts';
 import type { PlannedChange, PlannedDeployment, PlanOptions } from '../types.ts';
 import { warnOfUnmountedVolumes } from './image-volumes.ts';
 import { isolateRejections, omitFailed } from './isolate-rejections.ts';
+import { listSteps, readOrderFacts } from './plan-steps.ts';
 import { checkBeforePush } from './push-images.ts';
 
 export interface PlanRun {
@@ -232,14 +234,15 @@ export async function prepareToDeploy(
   );
 }
 
-/** Masks the changes, and adds what becomes of the data of removed apps. */
+/** Masks the changes, adds what becomes of the data of removed apps, and divides the definitions into batches. */
 export async function summarizePlan(
-  { context, destination, plainSecrets }: PlanRun,
+  run: PlanRun,
   { loaded, planned, findings }: { loaded: DesiredFiles; planned: Planned; findings: readonly Finding[] },
 ): Promise<PlannedDeployment> {
+  const { context, destination, plainSecrets, options } = run;
   const secrets = plainSecrets?.values ?? [];
-  const { definitions, plans, running, protectedIds } = planned;
-  const changes = plans.map(({ id, change, differences, action }) => ({
+  const { local } = loaded.imageSet;
+  const changes = planned.plans.map(({ id, change, differences, action }) => ({
     id,
     change,
     differences: maskDifferences(differences, secrets),
@@ -247,19 +250,19 @@ export async function summarizePlan(
   }));
   const removedIds = changes.filter(({ change }) => change === 'remove').map(({ id }) => id);
   const losses = await findLosses(context, destination, removedIds);
+  const { definitions, steps } = listSteps(planned, { ...options, prepare: destination.cluster && local?.prepare });
+  const isInTurn = local?.parallel === false || options.rollback;
+  const orderFacts = isInTurn ? undefined : await readOrderFacts(destination, planned);
   return {
     definitions,
-    podIds: plans.filter(({ id, definition }) => isPod(definition ?? running.apps.get(id) ?? {})).map(({ id }) => id),
-    protectedIds,
-    inputs: new Map(plans.flatMap(({ id, inputs }) => (inputs ? [[id, inputs]] : []))),
-    keptIds: plans.flatMap(({ id, keepsOutsideChange }) => (keepsOutsideChange ? id : [])),
-    sameSourceIds: plans.flatMap(({ id, hasSameSource }) => (hasSameSource ? id : [])),
-    outdatedIds: plans.flatMap(({ id, isForSave }) => (isForSave ? id : [])),
+    batches: planBatches(definitions, steps, orderFacts),
+    orderFacts,
+    protectedIds: planned.protectedIds,
     changes: changes.map((change) => withDataOutcome(change, losses)),
     losses,
     images: loaded.images,
     findings,
-    local: loaded.imageSet.local,
+    local,
   };
 }
 

@@ -1,65 +1,154 @@
-// Runs the deployments of one command, in turn or as far in parallel as their dependencies allow.
-import { measureCriticalPath, runTaskGraph } from '#support/async/task-graph';
+// Carries out the batches of a plan, when schedule.ts says so.
 import { messageOf } from '#support/errors';
-import type { OperationContext } from '../../context.ts';
-import { type Batch, listPredecessors } from '../../definitions/deployment-order.ts';
-import type { Deployed } from '../../rollout/run-deployment.ts';
-import type { BatchRun } from '../types.ts';
+import { uniqueBy } from '#support/values/group-by';
+import { createPeerGroup, type Peer, type PeerGroup } from '../../rollout/peers.ts';
+import { type Deployed, hasStartedApps } from '../../rollout/run-deployment.ts';
+import { type BatchState, hasReached, listAwaited, listJobWaits, type Stage, selectNextBatches } from '../schedule.ts';
+import type { BatchRun, BatchTurn, Command, PlannedBatch } from '../types.ts';
 import { formatTitle } from './batch-steps.ts';
-import { groupSettledBatches, mergeBatches, splitOutcome, splitStep } from './settled-batches.ts';
+import { isChanging } from './batch-waits.ts';
+import { type CrashWatch, watchLateCrashes } from './late-crashes.ts';
+import { type MergedBatch, mergeSettledBatches, splitOutcome, splitStep } from './settled-batches.ts';
 
-/** Each running deployment follows Marathon's events and checks its apps. */
-const maxParallelDeployments = 32;
+interface Run {
+  command: Command;
+  deployBatch: (run: BatchRun) => Promise<Deployed>;
+  batches: readonly MergedBatch[];
+  states: BatchState[];
+  /** These are absent if the batches run in turn. */
+  peers: PeerGroup | undefined;
+  crashes: CrashWatch | undefined;
+  outcomes: Map<PlannedBatch, Deployed>;
+  /** By the indexes of their batches. */
+  errors: Map<number, unknown>;
+  /** Resolves at the next change of a state. */
+  change: PromiseWithResolvers<void>;
+  /** A set is also iterated over what is added to it meanwhile. */
+  work: Set<Promise<void>>;
+}
 
-/** A smaller saving isn't worth a line of advice. */
-const minSuggestedSeconds = 10;
+/** Ends a batch whose jobs can't run, since an earlier batch is given up. */
+class EarlierBatchFailed extends Error {}
 
-/** After a failure, it warns of the batches that were left out, and of all errors but the first. */
+/**
+ * A failure only holds back the batches that wait for the failed one. It warns of those, and of all errors but the first.
+ * @returns the results and the errors in the order of the plan
+ */
 export async function runBatches(
-  command: Pick<BatchRun, 'context' | 'destination' | 'request' | 'options'>,
-  batches: readonly Batch[],
-  deployBatch: (run: BatchRun) => Promise<Deployed>,
+  command: Command,
+  deployBatch: Run['deployBatch'],
 ): Promise<{ results: Deployed[]; errors: unknown[] }> {
-  const { context, request } = command;
-  const { keptIds = [] } = request;
-  const runs = await groupSettledBatches(command, batches);
-  const merged = runs.map(mergeBatches);
-  const toTitle = (batch: Batch) => formatTitle(request, listRoots(batch));
-  const predecessors = listPredecessors(merged, request.local?.parallel);
-  const { results, errors, skipped } = await runTaskGraph(predecessors, maxParallelDeployments, async (i) => {
-    const progress = splitStep(context.progress, toTitle(merged[i]!), runs[i]!.map(toTitle));
-    const deployed = await deployBatch({
-      ...command,
-      // Node.js warns of more than ten listeners on one signal, so each deployment gets its own.
-      context: { ...context, progress, signal: AbortSignal.any([context.signal]) },
-      batch: merged[i]!,
-      keptIds,
-      roots: listRoots(merged[i]!),
-      awaitedApps: listRoots(merged[i]!).filter((id) => !keptIds.includes(id)),
-      earlierRoots: merged.slice(0, i).flatMap(listRoots),
-    });
-    return splitOutcome(deployed, runs[i]!);
-  });
+  const { context, request, options } = command;
+  const batches = await mergeSettledBatches(command);
+  const isConcurrent = request.orderFacts !== undefined && batches.length > 1;
+  using crashes = isConcurrent && options.wait !== false && !options.mayEnd ? watchLateCrashes(command) : undefined;
+  const run: Run = {
+    command,
+    deployBatch,
+    batches,
+    crashes,
+    states: batches.map(() => ({ stage: 'waiting' })),
+    peers: isConcurrent ? createPeerGroup() : undefined,
+    outcomes: new Map(),
+    errors: new Map(),
+    change: Promise.withResolvers(),
+    work: new Set(),
+  };
+  startNextBatches(run);
+  for (const work of run.work) await work;
+  const errors = uniqueBy(
+    [...run.errors].sort(([a], [b]) => a - b).map(([, error]) => error),
+    messageOf,
+  );
+  const skipped = batches.filter((_, i) => run.states[i]!.stage !== 'up' && !run.errors.has(i));
   if (!context.signal.aborted) for (const error of errors.slice(1)) context.progress.warn(messageOf(error));
-  if (skipped.length > 0)
-    context.progress.warn(`not deployed: ${skipped.flatMap((i) => listRoots(merged[i]!)).join(', ')}`);
-  return { results: results.flat(), errors };
+  if (skipped.length > 0) context.progress.warn(`not deployed: ${skipped.flatMap(({ roots }) => roots).join(', ')}`);
+  if (skipped.length > 0 && errors.length === 0) context.signal.throwIfAborted();
+  return { results: request.batches.flatMap((batch) => run.outcomes.get(batch) ?? []), errors };
 }
 
-/** Tells a user at a terminal how much sooner batches that ran in turn would have ended in parallel. */
-export function suggestParallel(
-  { progress }: OperationContext,
-  batches: readonly Batch[],
-  results: readonly Deployed[],
-): void {
-  const seconds = results.map((outcome) => ('seconds' in outcome ? outcome.seconds : 0));
-  const saving =
-    measureCriticalPath(listPredecessors(batches, false), seconds) -
-    measureCriticalPath(listPredecessors(batches, true), seconds);
-  if (progress.isBrief && saving > minSuggestedSeconds)
-    progress.note(
-      `With \`parallel: true\` in devcluster.yml, the apps would start at once, up to ${Math.round(saving)} s sooner.`,
-    );
+function startNextBatches(run: Run): void {
+  const { starting, skipped } = selectNextBatches(run.batches, run.states);
+  for (const index of skipped) run.states[index]!.isGivenUp = true;
+  for (const index of starting) run.states[index]!.stage = 'started';
+  for (const index of starting) run.work.add(runBatch(run, index));
+  run.change.resolve();
+  run.change = Promise.withResolvers();
 }
 
-const listRoots = ({ apps, groups }: Batch): string[] => [...apps, ...groups].map(({ id }) => id);
+async function runBatch(run: Run, index: number): Promise<void> {
+  const { context, request } = run.command;
+  const [batch, state] = [run.batches[index]!, run.states[index]!];
+  const peer = run.peers?.join(index);
+  const titles = batch.parts.map(({ roots }) => formatTitle(request, roots));
+  const keptIds = batch.steps.filter(({ isKept }) => isKept).map(({ id }) => id);
+  let hasChangedApps = false;
+  try {
+    // The batches that start together join their peers first.
+    await Promise.resolve();
+    context.signal.throwIfAborted();
+    const deployed = await run.deployBatch({
+      ...run.command,
+      context: {
+        ...context,
+        progress: splitStep(context.progress, formatTitle(request, batch.roots), titles),
+        // Node.js warns of more than ten listeners on one signal, so each deployment gets its own.
+        signal: AbortSignal.any([context.signal]),
+      },
+      batch: batch.definitions,
+      roots: batch.roots,
+      steps: batch.steps,
+      keptIds,
+      awaitedApps: batch.roots.filter((id) => !keptIds.includes(id)),
+      turn: createTurn(run, index, peer),
+    });
+    for (const [i, outcome] of splitOutcome(deployed, batch.parts).entries())
+      run.outcomes.set(batch.parts[i]!, outcome);
+    state.stage = 'up';
+    hasChangedApps = hasStartedApps(deployed);
+  } catch (error) {
+    state.isGivenUp = true;
+    if (!(error instanceof EarlierBatchFailed)) run.errors.set(index, error);
+  }
+  peer?.leave(hasChangedApps);
+  if (hasChangedApps) recheckCrashedBatches(run, index);
+  startNextBatches(run);
+}
+
+function createTurn(run: Run, index: number, peer: Peer | undefined): BatchTurn {
+  const { batches, states } = run;
+  const listEarlier = () => listAwaited(listJobWaits(index), (each) => states[each]!.stage);
+  const waitForEarlier = async () => {
+    for (let awaited = listEarlier(); awaited.length > 0; awaited = listEarlier()) {
+      if (awaited.some((each) => states[each]!.isGivenUp)) throw new EarlierBatchFailed();
+      await run.change.promise;
+    }
+    await run.crashes?.waitForRechecks(index);
+  };
+  return {
+    peer,
+    listOtherRoots: () =>
+      batches.flatMap(({ roots }, i) => (i !== index && hasReached(states[i]!.stage, 'stored') ? roots : [])),
+    mayRunJobs: () => listEarlier().length === 0 && !run.crashes?.isRechecking(index),
+    waitToRunJobs: () => peer?.whileIdle(waitForEarlier()) ?? waitForEarlier(),
+    reach(stage: Stage) {
+      if (states[index]!.isGivenUp || hasReached(states[index]!.stage, stage)) return;
+      states[index]!.stage = stage;
+      startNextBatches(run);
+    },
+  };
+}
+
+/** A batch that has seemed to run may have crashed since, for lack of the one that has just succeeded. */
+function recheckCrashedBatches(run: Run, succeeded: number): void {
+  const { crashes, peers } = run;
+  if (!crashes || !peers) return;
+  for (const index of crashes.listCrashed()) {
+    const recheck = crashes.recheck(index, peers.join(index));
+    run.work.add(recheck.catch((error: unknown) => void run.errors.set(index, error)));
+  }
+  crashes.add(
+    succeeded,
+    run.batches[succeeded]!.steps.filter(isChanging).map(({ id }) => id),
+  );
+}

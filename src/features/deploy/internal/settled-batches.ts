@@ -1,65 +1,75 @@
-// Each deployment reads all apps several times, so files that change nothing share one. They are still sent and checked, and each
-// keeps its entry in the result.
+// Files that change nothing share one deployment, which saves a request for each. They are still sent and checked, and
+// each keeps its entry in the result.
 
-import { toAbsoluteId } from '#protocols/marathon/definition/path-id';
 import { fallBackTo } from '#support/ignored-errors';
 import type { Progress, Step } from '#support/logging/progress';
-import { isFullyRunning } from '../../app-state/counts.ts';
-import type { Batch } from '../../definitions/deployment-order.ts';
+import { isSettled } from '../../app-state/counts.ts';
 import type { Deployed } from '../../rollout/run-deployment.ts';
-import type { BatchRun } from '../types.ts';
+import type { Command, PlannedBatch } from '../types.ts';
+import { isChanging } from './batch-waits.ts';
+
+export interface MergedBatch extends PlannedBatch {
+  parts: PlannedBatch[];
+}
 
 /** A proxy in front of a target may limit a request to a megabyte. */
 const maxMergedLength = 256 * 1024;
 
-/** Groups consecutive batches of apps that stay as they are, run, and have no jobs. Any other batch stays alone. */
-export async function groupSettledBatches(
-  { destination, request, options }: Pick<BatchRun, 'destination' | 'request' | 'options'>,
-  batches: readonly Batch[],
-): Promise<Batch[][]> {
-  const appsWithJobs = request.local?.prepare?.map(({ app }) => toAbsoluteId(app)) ?? [];
-  const changes = Map.groupBy(request.changes ?? [], ({ id }) => id);
-  const isKept = ({ id }: { id: string }) => {
-    const [planned, redefined] = changes.get(id) ?? [];
-    return planned?.change === 'none' && planned.action.kind === 'keep' && !redefined && !appsWithJobs.includes(id);
-  };
-  const kept = batches.filter(({ apps, enclosingGroups }) => apps.length > 0 && !enclosingGroups && apps.every(isKept));
-  // In parallel, a merged batch would make its dependents wait for the dependencies of all its apps.
-  const mayMerge = ({ length }: Batch[]) => length > 1 && (!request.local?.parallel || length === batches.length);
-  const separate = batches.map((batch) => [batch]);
-  if (options.wait === false || !mayMerge(kept)) return separate;
-  const running = await destination.marathon.appsWithTasks().catch(fallBackTo([]));
-  const soundIds = new Set(running.filter(isFullyRunning).map(({ id }) => id));
-  const settled = kept.filter(({ apps }) => apps.every(({ id }) => soundIds.has(id)));
-  return mayMerge(settled) ? groupConsecutive(batches, new Set(settled)) : separate;
+/** Merges the batches of apps that stay as they are, run, and have no jobs. Any other batch stays alone. */
+export async function mergeSettledBatches({
+  destination,
+  request: { batches },
+  options,
+}: Command): Promise<MergedBatch[]> {
+  const isKept = ({ definitions: { apps, enclosingGroups }, steps }: PlannedBatch) =>
+    apps.length > 0 &&
+    !enclosingGroups &&
+    // An app that is defined twice has two steps.
+    steps.length === apps.length &&
+    steps.every((step) => !isChanging(step) && !step.isPod && step.jobs.length === 0);
+  const kept = options.wait === false ? [] : batches.filter(isKept);
+  const running = kept.length > 1 ? await destination.marathon.appsWithTasks().catch(fallBackTo([])) : [];
+  const soundIds = new Set(running.filter((app) => isSettled(app)).map(({ id }) => id));
+  return mergeBatches(batches, new Set(kept.filter(({ roots }) => roots.every((id) => soundIds.has(id)))));
 }
 
-function groupConsecutive(batches: readonly Batch[], settled: ReadonlySet<Batch>): Batch[][] {
-  const runs: Batch[][] = [];
-  let runLength = Infinity;
-  for (const batch of batches) {
-    const length = settled.has(batch) ? JSON.stringify(batch).length : Infinity;
-    if (runLength + length > maxMergedLength) {
-      runs.push([]);
-      runLength = 0;
+/** Settled batches are merged if they wait, directly or through each other, for the same unsettled ones. */
+function mergeBatches(batches: readonly PlannedBatch[], settled: ReadonlySet<PlannedBatch>): MergedBatch[] {
+  const merged: MergedBatch[] = [];
+  const positions: number[] = [];
+  const unsettledWaits: string[][] = [];
+  const open = new Map<string, { position: number; length: number }>();
+  for (const [i, batch] of batches.entries()) {
+    const waits = batch.after.flatMap(({ index, until }) => unsettledWaits[index] ?? `${index} ${until}`);
+    const key = settled.has(batch) ? (unsettledWaits[i] = [...new Set(waits)].sort()).join() : undefined;
+    const length = key === undefined ? 0 : JSON.stringify(batch.definitions).length;
+    const host = key === undefined ? undefined : open.get(key);
+    if (host && host.length + length <= maxMergedLength) {
+      host.length += length;
+      positions.push(host.position);
+      merged[host.position]!.parts.push(batch);
+      continue;
     }
-    runs.at(-1)!.push(batch);
-    runLength += length;
+    if (key !== undefined) open.set(key, { position: merged.length, length });
+    const after = batch.after.map(({ index, until }) => ({ index: positions[index]!, until }));
+    positions.push(merged.length);
+    merged.push({ ...batch, after, parts: [batch] });
   }
-  return runs;
-}
-
-export function mergeBatches(batches: readonly Batch[]): Batch {
-  return { ...batches[0]!, apps: batches.flatMap(({ apps }) => apps) };
+  return merged.map((batch) => ({
+    ...batch,
+    definitions: { ...batch.definitions, apps: batch.parts.flatMap(({ definitions }) => definitions.apps) },
+    roots: batch.parts.flatMap(({ roots }) => roots),
+    steps: batch.parts.flatMap(({ steps }) => steps),
+  }));
 }
 
 /** Gives each of the merged batches the outcome, with its own apps and its share of the time. */
-export function splitOutcome(deployed: Deployed, batches: readonly Batch[]): Deployed[] {
-  if (batches.length === 1 || !('state' in deployed)) return [deployed];
-  return batches.map(({ apps }) => ({
+export function splitOutcome(deployed: Deployed, parts: readonly PlannedBatch[]): Deployed[] {
+  if (parts.length === 1 || !('state' in deployed)) return [deployed];
+  return parts.map(({ roots }) => ({
     ...deployed,
-    seconds: Math.round((100 * deployed.seconds) / batches.length) / 100,
-    apps: deployed.apps.filter((id) => apps.some((app) => app.id === id)),
+    seconds: Math.round((100 * deployed.seconds) / parts.length) / 100,
+    apps: deployed.apps.filter((id) => roots.includes(id)),
   }));
 }
 

@@ -8,7 +8,7 @@ import type { AppInfo } from '#protocols/marathon/types';
 import { countDesiredInstances, isPodStatus, listTasks, type Workload } from '#protocols/marathon/workload';
 import { isObject } from '#support/values/is-object';
 import { type SecretInfo, secretPath } from '../../../cluster/data/secret-store.ts';
-import { isFullyRunning } from '../../app-state/counts.ts';
+import { isSettled } from '../../app-state/counts.ts';
 import { hashJson } from '../../builds/build-inputs.ts';
 import { toAppDefinition } from '../../definitions/responses.ts';
 import { usedSecrets } from '../../definitions/secret-references.ts';
@@ -95,7 +95,7 @@ function listDataHolders(workload: Workload, liveIds: ReadonlySet<string>): stri
 function isFailing(app: AppInfo): boolean {
   const { lastTaskFailure: failure, versionInfo } = app;
   const hasFailed = failure?.state === 'TASK_FAILED' && failure.version >= (versionInfo?.lastConfigChangeAt ?? '');
-  return hasFailed && !isFullyRunning(app);
+  return hasFailed && !isSettled(app);
 }
 
 /** Data that is gone doesn't count as a change, since there is nothing to migrate. */

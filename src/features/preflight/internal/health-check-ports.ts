@@ -5,7 +5,7 @@ import { createFinding } from '../findings.ts';
 import type { Finding, ParsedDefinition } from '../types.ts';
 import { appOf } from '../workloads.ts';
 
-type Verdict = Pick<Finding, 'problem' | 'remedy'> | undefined;
+type PortProblem = Pick<Finding, 'problem' | 'remedy'> | undefined;
 
 /** Another program may respond at that port, so a finding doesn't end the wait for the deployment. */
 export function checkHealthCheckPorts(workload: ParsedDefinition): Finding[] {
@@ -20,7 +20,7 @@ export function checkHealthCheckPorts(workload: ParsedDefinition): Finding[] {
 }
 
 /** Marathon connects to the node, where only a host port leads to the container. */
-function judgeMarathonCheck({ port, protocol }: AppHealthCheck, mappings: readonly PortMapping[]): Verdict {
+function judgeMarathonCheck({ port, protocol }: AppHealthCheck, mappings: readonly PortMapping[]): PortProblem {
   if (mappings.some(({ hostPort }) => hostPort === port)) return undefined;
   const index = mappings.findIndex(({ containerPort }) => containerPort === port);
   const replacement = index < 0 ? '`portIndex`, the index of a port mapping' : `\`portIndex: ${index}\``;
@@ -31,7 +31,7 @@ function judgeMarathonCheck({ port, protocol }: AppHealthCheck, mappings: readon
 }
 
 /** An agent connects inside the container, where a program may also listen on a port without a mapping. */
-function judgeAgentCheck({ port }: AppHealthCheck, mappings: readonly PortMapping[]): Verdict {
+function judgeAgentCheck({ port }: AppHealthCheck, mappings: readonly PortMapping[]): PortProblem {
   if (mappings.some(({ containerPort, hostPort }) => (containerPort || hostPort) === port)) return undefined;
   const index = mappings.findIndex(({ hostPort }) => hostPort === port);
   if (index < 0) return undefined;

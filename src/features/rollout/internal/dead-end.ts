@@ -14,7 +14,12 @@ export async function selectBlockingFindings(
   const isWaiting = diagnoses.some(({ kind }) => kind === 'unplaced');
   const crashedApps = new Set(diagnoses.filter(({ kind }) => kind === 'ended').map(({ app }) => app));
   if (!isWaiting && crashedApps.size === 0) return [];
-  const { evidence = {}, findProblems } = state.options.verification ?? {};
+  const { verification, peer } = state.options;
+  // The findings depend on what the other deployments store.
+  if (peer?.readExcuses().isEarlierActive) return [];
+  if (state.findingsAfter !== peer?.readLastSuccess()) state.findings = undefined;
+  state.findingsAfter = peer?.readLastSuccess();
+  const { evidence = {}, findProblems } = verification ?? {};
   state.findings ??= await gather(evidence, 'the preflight check', () => findProblems?.());
   return (state.findings ?? []).filter(({ app, blocks }) =>
     blocks === 'placement' ? isWaiting : crashedApps.has(app),

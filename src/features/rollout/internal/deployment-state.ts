@@ -6,6 +6,7 @@ import type { Diagnosis } from '../../diagnosis/diagnose.ts';
 import type { Evidence } from '../../diagnosis/evidence.ts';
 import type { Finding } from '../../preflight/types.ts';
 import type { AppProgress } from '../app-progress.ts';
+import type { Peer } from '../peers.ts';
 import type { DeploymentProgress } from './events.ts';
 import type { RepeatedKills } from './repeated-kills.ts';
 import type { AppCheck } from './verdict.ts';
@@ -32,6 +33,8 @@ export interface DeploymentWaitOptions {
   deadline?: number;
   /** Returns the time that tasks have taken to stop so far, which is added to the timeout. */
   countStoppingMs?: () => number;
+  /** The deployment's place among others that the command runs at the same time. */
+  peer?: Peer | undefined;
   /** The name of the option that sets the timeout, for the hint. The default is `--timeout`. */
   timeoutSetting?: string | undefined;
   /** Whether a failure removes the cluster, so that hints about the running deployment are of no use. */
@@ -60,8 +63,11 @@ export interface DeploymentWaitOptions {
 
 /** Says why a deployment's apps don't work. The verdict doesn't depend on it. */
 export interface Inspector {
-  /** Reports what a check has found, and starts to look closer. It doesn't wait for that. */
-  report(check: AppCheck): void;
+  /**
+   * Reports what a check has found, and starts to look closer. It doesn't wait for that.
+   * @param isExcused whether another deployment may be the reason, so that any advice would mislead
+   */
+  report(check: AppCheck, isExcused?: boolean): void;
   /** Returns the diagnoses for the deployment's error, with the strongest evidence of the whole wait. */
   inspectFailure(lastCheck: AppCheck | undefined): Promise<readonly Diagnosis[]>;
   /** Lists what looks wrong although the deployment has succeeded. */
@@ -90,10 +96,12 @@ export interface DeploymentState {
   hasResponded: boolean;
   /** All findings of the preflight check, once it has run. */
   findings?: Finding[] | undefined;
+  /** When another deployment had last succeeded as the preflight check ran. */
+  findingsAfter?: number | undefined;
   inspector: Inspector;
 }
 
-/** Returns the present end of the wait, which moves while tasks are stopping. */
+/** Returns the present end of the wait, which moves while tasks are stopping, and while other deployments excuse it. */
 export function readDeadline({ deadline, options }: Pick<DeploymentState, 'deadline' | 'options'>): number {
-  return deadline + (options.countStoppingMs?.() ?? 0);
+  return deadline + (options.countStoppingMs?.() ?? 0) + (options.peer?.countExcusedMs() ?? 0);
 }

@@ -2,7 +2,6 @@
 
 import type { DeploymentInfo, DeploymentResult, MarathonEvent } from '#protocols/marathon/types';
 import type { WorkloadTask } from '#protocols/marathon/workload';
-import { isTerminal, type TaskState } from '#protocols/mesos/types';
 import { createAutoResetEvent } from '#support/async/promises';
 import { sleep } from '#support/async/retry';
 import { DevclusterError } from '#support/errors';
@@ -10,10 +9,10 @@ import { publishIgnoredError } from '#support/ignored-errors';
 import { createLoadAdjustedStopwatch, readCpuContention } from '#support/time/cpu-contention';
 import type { MarathonClient } from '../../../clients/marathon.ts';
 import type { NodeEvidence } from '../../diagnosis/evidence.ts';
-import type { FindPastEnd, PastEnd } from '../../diagnosis/past-ends.ts';
 import { type FailedTask, failedTaskIn } from './failed-task.ts';
 import { createInstanceProgress } from './instance-progress.ts';
 import { createKillRecorder, type KillRecorder } from './repeated-kills.ts';
+import { createEndRecorder, type EndRecorder } from './task-ends.ts';
 
 /** How Marathon ended a deployment. */
 export interface DeploymentEnd {
@@ -94,7 +93,7 @@ export interface EventSummary {
 }
 
 /** A view of a deployment that is updated as events arrive. */
-export interface DeploymentProgress {
+export interface DeploymentProgress extends Omit<EndRecorder, 'observe'> {
   readonly end: DeploymentEnd | undefined;
   summarize(): EventSummary;
   /** Restarts the uptime if Marathon lists a task that began to run during the deployment, but whose event is missing. */
@@ -103,8 +102,6 @@ export interface DeploymentProgress {
   readonly lastStartMs: number;
   /** How long the most recently started instance has been up. Time on an overloaded machine counts less. */
   upMs(): number;
-  /** Tells how a task of the deployment's apps ended, if it ended after the stream was opened. */
-  readonly endOf: FindPastEnd;
   findRepeatedKills: KillRecorder['findRepeatedKills'];
   /** The task that failed last. */
   readonly failedTask: FailedTask | undefined;
@@ -130,6 +127,8 @@ interface FollowOptions {
   /** Called for each change of an instance and each finished step, with the numbers of instances in each state. */
   onInstance: (text: string, summary: string) => void;
   nodeAt?: NodeEvidence['nodeAt'] | undefined;
+  /** Returns the time up to which tasks may have begun too early. */
+  readExcusedUntil?: (() => number | undefined) | undefined;
   readLoad?: (() => number) | undefined;
   /** Returns the milliseconds since its last call. By default, time on an overloaded machine counts less. */
   elapsedMs?: () => number;
@@ -144,6 +143,7 @@ export function followDeployment(
     removed = [],
     onInstance,
     nodeAt,
+    readExcusedUntil,
     readLoad = readCpuContention,
     elapsedMs = createLoadAdjustedStopwatch(() => toLoadFactor(readLoad())),
   }: FollowOptions,
@@ -157,7 +157,7 @@ export function followDeployment(
     failedTask: undefined as FailedTask | undefined,
   };
   const updates = createAutoResetEvent();
-  const ends = createEndRecorder(isOurs);
+  const ends = createEndRecorder(isOurs, readExcusedUntil);
   const kills = createKillRecorder();
   let runningMs = 0;
   const upMs = () => {
@@ -228,30 +228,11 @@ export function followDeployment(
     recordMissedStarts,
     upMs,
     endOf: ends.endOf,
+    isExcused: ends.isExcused,
+    listExcusedApps: ends.listExcusedApps,
     findRepeatedKills: kills.findRepeatedKills,
     waitForUpdate: updates.wait,
   });
-}
-
-/** Recorded running times are capped at this value, because a task that ran so long didn't fail to start. */
-const longestStartMs = 10_000;
-
-/** Remembers how tasks ended. */
-function createEndRecorder(isOurs: (app: string) => boolean) {
-  const startTimes = new Map<string, number>();
-  const ends = new Map<string, PastEnd>();
-  return {
-    endOf: (taskId: string) => ends.get(taskId),
-    observe(event: MarathonEvent) {
-      if (event.eventType !== 'status_update_event' || !isOurs(event.appId)) return;
-      const { taskId, taskStatus: state } = event;
-      if (state === 'TASK_RUNNING') startTimes.getOrInsert(taskId, performance.now());
-      else if (isTerminal(state as TaskState)) {
-        const now = performance.now();
-        ends.set(taskId, { state, ranMs: Math.min(now - (startTimes.get(taskId) ?? now), longestStartMs) });
-      }
-    },
-  };
 }
 
 function endIn(event: MarathonEvent, id: string): DeploymentEnd | undefined {

@@ -38,10 +38,11 @@ export function createInspector(wait: Pick<DeploymentState, 'result' | 'progress
     if (!signal.aborted && !hasFailed) for (const diagnosis of latest) reportDiagnosis(withoutEarlyRemedies(diagnosis));
   };
   return {
-    report(check) {
+    report(check, isExcused) {
       if (hasFailed) return;
-      for (const diagnosis of check.diagnoses) reportDiagnosis(diagnosis);
       ports?.watch(check.ours);
+      if (isExcused) return;
+      for (const diagnosis of check.diagnoses) reportDiagnosis(diagnosis);
       if (check.responses && performance.now() >= nextInspectionAt) inspectAndReport(check).catch(publishIgnoredError);
     },
     async inspectFailure(check) {

@@ -1,7 +1,7 @@
 // Gathers the observations for a deployment's verdict, and waits between them.
 
 import { listTasks } from '#protocols/marathon/workload';
-import { fallBackTo } from '#support/ignored-errors';
+import { fallBackTo, publishIgnoredError } from '#support/ignored-errors';
 import type { MarathonResponses } from '../../diagnosis/cause.ts';
 import { diagnoseApps } from '../../diagnosis/diagnose.ts';
 import type { Evidence } from '../../diagnosis/evidence.ts';
@@ -11,7 +11,7 @@ import { selectBlockingFindings } from './dead-end.ts';
 import { type DeploymentState, readDeadline } from './deployment-state.ts';
 import { retryOutdatedPull } from './outdated-pulls.ts';
 import type { RepeatedKills } from './repeated-kills.ts';
-import { type AppCheck, decideVerdict, type Goal, type Need, type Verdict } from './verdict.ts';
+import { type AppCheck, decideVerdict, findFatalErrorCode, type Goal, type Need, type Verdict } from './verdict.ts';
 
 const noEvidence: Evidence = {
   mesos: {
@@ -22,7 +22,7 @@ const noEvidence: Evidence = {
   },
 };
 
-/** After this time without an event, the apps are checked for the reason. */
+/** Without an event, the apps are checked this often for the reason. */
 const checkIntervalMs = 700;
 /** How often the load of the machine is checked while instances have to stay up. */
 const tickMs = 100;
@@ -37,7 +37,7 @@ export async function observeUntilDecided(
   const decide = (check?: AppCheck) =>
     decideVerdict(
       { ...goal, deadline: readDeadline(state) },
-      { now: performance.now(), events: progress.summarize(), check },
+      { now: performance.now(), events: progress.summarize(), check, excuses: options.peer?.readExcuses() },
     );
   let verdict = decide();
   while (verdict.kind === 'pending') {
@@ -46,18 +46,42 @@ export async function observeUntilDecided(
     // Marathon's final event makes the check unnecessary.
     verdict = decide();
     if (verdict.kind !== 'pending') break;
-    const check = await checkApps(state);
+    const check = excuseEarlyCrashes(state, await checkApps(state));
     signal.throwIfAborted();
     state.lastCheck = check;
+    const isExcused = informPeers(state, check, goal.mayEnd);
     verdict = decide(check);
-    const kills = findRepeatedKills(state, check);
-    reportAppProgress(state, check, kills);
+    const kills = isExcused ? [] : findRepeatedKills(state, check);
+    reportAppProgress(state, check, kills, isExcused);
     // The error of a failed deployment has the diagnoses.
     if (verdict.kind === 'failed') break;
-    state.inspector.report(check);
+    state.inspector.report(check, isExcused);
     options.onRepeatedKills?.(kills);
   }
   return verdict;
+}
+
+/** An app whose task has begun before another deployment's success gets a fresh start, without its launch delay. */
+function excuseEarlyCrashes({ client, progress }: DeploymentState, check: AppCheck): AppCheck {
+  const diagnoses = check.diagnoses.map((diagnosis) => {
+    if (diagnosis.kind !== 'ended' || !progress.isExcused(diagnosis.taskId)) return diagnosis;
+    // An app leaves the queue if its delay ends meanwhile.
+    if (diagnosis.nextTrySeconds > 0) void client.resetDelay(diagnosis.app).catch(publishIgnoredError);
+    return { ...diagnosis, hopeless: false };
+  });
+  return { ...check, diagnoses };
+}
+
+/** @returns whether another deployment may be the reason why the apps don't run */
+function informPeers({ options: { peer } }: DeploymentState, check: AppCheck, mayEnd: boolean): boolean {
+  if (!peer) return false;
+  const { diagnoses, blockingFindings } = check;
+  peer.recordCheck({
+    isHopeless: findFatalErrorCode(diagnoses, blockingFindings, mayEnd) !== undefined,
+    needsCapacity: diagnoses.some(({ kind }) => kind === 'unplaced'),
+  });
+  const { isEarlierActive, isQueued } = peer.readExcuses();
+  return isEarlierActive || isQueued;
 }
 
 function findRepeatedKills({ progress }: DeploymentState, { ours, diagnoses }: AppCheck): RepeatedKills[] {
@@ -65,22 +89,34 @@ function findRepeatedKills({ progress }: DeploymentState, { ours, diagnoses }: A
   return progress.findRepeatedKills([...ours.apps, ...ours.pods], diagnosedIds);
 }
 
-function reportAppProgress({ options }: DeploymentState, check: AppCheck, kills: readonly RepeatedKills[]): void {
+function reportAppProgress(
+  { options }: DeploymentState,
+  check: AppCheck,
+  kills: readonly RepeatedKills[],
+  isExcused: boolean,
+): void {
   const { responses, ours, diagnoses } = check;
   if (!responses || !options.onAppProgress) return;
   const [workloads, killedIds] = [[...ours.apps, ...ours.pods], kills.map(({ app }) => app)];
-  options.onAppProgress(listAppProgress({ workloads, deployments: responses.deployments, diagnoses, killedIds }));
+  options.onAppProgress(
+    listAppProgress({ workloads, deployments: responses.deployments, diagnoses, killedIds, isExcused }),
+  );
 }
 
 async function waitForNextCheck(state: DeploymentState, needs: Need, stayUpMs = 0): Promise<void> {
   const { progress, signal } = state;
   const countMsLeft = () => readDeadline(state) - performance.now();
-  const waitForUpdate = (ms: number) => progress.waitForUpdate(Math.max(0, Math.min(ms, countMsLeft())));
+  // The pauses of a command's deployments end at the same moments, so that their checks share one reading.
+  const waitForUpdate = (periodMs: number) =>
+    progress.waitForUpdate(Math.max(0, Math.min(countMsToNextTick(periodMs), countMsLeft())));
   if (needs === 'change') await waitForUpdate(checkIntervalMs);
   if (needs !== 'uptime') return;
   // While all apps run, no check is needed until an event arrives, they have stayed up, or the deadline passes.
   while (!(await waitForUpdate(tickMs)) && progress.upMs() < stayUpMs && countMsLeft() > 0) signal.throwIfAborted();
 }
+
+/** A timer may fire a moment early, which must not count as the next tick. */
+const countMsToNextTick = (periodMs: number): number => periodMs + 5 - ((performance.now() + 5) % periodMs);
 
 async function checkApps(state: DeploymentState): Promise<AppCheck> {
   const { isOurs, progress, options, lastCheck } = state;

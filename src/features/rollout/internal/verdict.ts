@@ -8,6 +8,7 @@ import { hasOldTasks, type MarathonResponses } from '../../diagnosis/cause.ts';
 import type { Diagnosis } from '../../diagnosis/diagnose.ts';
 import { isStalledUpgrade } from '../../diagnosis/stalled-upgrades.ts';
 import type { Finding } from '../../preflight/types.ts';
+import type { Excuses } from '../peers.ts';
 import type { DeploymentEnd, EventSummary } from './events.ts';
 
 /** What a wait has to see, and by when. */
@@ -41,6 +42,7 @@ export interface WaitSnapshot {
   events: EventSummary;
   /** The check that has just finished, if any. An older check proves nothing. */
   check?: AppCheck | undefined;
+  excuses?: Excuses | undefined;
 }
 
 export type FailureCode = 'DEPLOYMENT_FAILED' | 'DEPLOYMENT_TIMEOUT';
@@ -52,11 +54,11 @@ export type Verdict =
   { kind: 'done'; end: DeploymentEnd } | { kind: 'failed'; code: FailureCode } | { kind: 'pending'; needs: Need };
 
 export function decideVerdict(goal: Goal, snapshot: WaitSnapshot): Verdict {
-  const { now, events, check } = snapshot;
+  const { now, events, check, excuses } = snapshot;
   // Only a check can fail a deployment, so that the error has current diagnoses.
   if (check) {
     const code = findFatalErrorCode(check.diagnoses, check.blockingFindings, goal.mayEnd);
-    if (code) return { kind: 'failed', code };
+    if (code && !isFailureExcused(check, excuses)) return { kind: 'failed', code };
     if (now >= goal.deadline) return { kind: 'failed', code: 'DEPLOYMENT_TIMEOUT' };
   }
   if (goal.confirm) {
@@ -66,6 +68,12 @@ export function decideVerdict(goal: Goal, snapshot: WaitSnapshot): Verdict {
   // If the event stream broke, the final event may be lost.
   const end = events.end ?? (events.broken && check?.responses && inferEndFromState(check.responses, goal));
   return end ? { kind: 'done', end } : { kind: 'pending', needs: 'change' };
+}
+
+/** As within one deployment, any app that is still starting may be what a crashing one needs. */
+function isFailureExcused({ diagnoses }: AppCheck, excuses: Excuses | undefined): boolean {
+  if (!excuses) return false;
+  return excuses.isEarlierActive || (excuses.isAnotherActive && diagnoses.some(({ kind }) => kind === 'ended'));
 }
 
 /** Returns undefined if all apps are healthy or have stayed up. */

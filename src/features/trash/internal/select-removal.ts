@@ -3,7 +3,7 @@
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
 import type { Journal, JournalRemoval } from '../../../cluster/state/snapshot-journal.ts';
-import { catalogGroup } from '../../catalog/installed.ts';
+import { catalogGroup } from '../../definitions/own-groups.ts';
 import { restoreCommand } from '../../recovery/restore-command.ts';
 import type { ClusterTrash } from '../content.ts';
 import { defaultRemoval, hasData, isPlaceholder, type Removal } from '../removals.ts';

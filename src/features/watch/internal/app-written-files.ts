@@ -14,10 +14,10 @@ export interface FileChange {
 }
 
 /** What happens to a change. `postpone` deploys it once the file has stayed unchanged for `pauseMs`. */
-type Verdict = { action: 'deploy' } | { action: 'postpone' | 'ignore'; pauseMs: number };
+type ChangeResponse = { action: 'deploy' } | { action: 'postpone' | 'ignore'; pauseMs: number };
 
 export interface AppWriteDetector {
-  judge(change: FileChange): Promise<Verdict>;
+  judge(change: FileChange): Promise<ChangeResponse>;
   /** Records that a postponed file has stayed unchanged for its whole pause. */
   recordPause(file: string): void;
 }
@@ -32,7 +32,7 @@ interface FileHistory {
   /** How many pauses it has stayed unchanged in, before the current one. */
   pauses: number;
   hasPaused?: boolean;
-  verdict: Verdict;
+  verdict: ChangeResponse;
 }
 
 /** Apps typically write untracked files while they start. For all other changes, a user is the likelier cause. */
@@ -62,7 +62,7 @@ export function createAppWriteDetector(isTracked: (file: string) => Promise<bool
         (repeats > maxRepeats.typical && !deployment.hasEnded && !(await isTracked(file)));
       // The pause is longer than the delay, so that a user who saves in that rhythm interrupts it.
       const pauseMs = (delayMs + toleranceMs(delayMs)) * (pauses + 1);
-      const verdict: Verdict = isSuspect
+      const verdict: ChangeResponse = isSuspect
         ? { action: pauses < maxPauses ? 'postpone' : 'ignore', pauseMs }
         : { action: 'deploy' };
       histories.set(toHistoryKey(file), { deploymentNumber: deployment.number, delayMs, repeats, pauses, verdict });

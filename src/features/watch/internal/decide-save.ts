@@ -46,12 +46,12 @@ export interface WatchedApp extends AppFiles {
  * - `buildInput`: the image may be built from it.
  * - `possibleInput`: a `before` without `inputs` may read it.
  */
-type Verdict =
+type FileRole =
   'definition' | 'settings' | 'buildFile' | 'live' | 'source' | 'buildInput' | 'possibleInput' | 'unrelated';
 
 export interface AppDecision {
   /** One verdict for each saved file, in their order. */
-  verdicts: readonly Verdict[];
+  verdicts: readonly FileRole[];
   /** Whether its `before` and its build run, unless their inputs are unchanged. */
   builds: boolean;
   /** Whether its due jobs run. */
@@ -79,9 +79,9 @@ export interface SaveDecision {
 
 type Apps = ReadonlyMap<string, WatchedApp>;
 
-const ownVerdicts: readonly Verdict[] = ['definition', 'buildFile', 'source', 'buildInput'];
-const isOwn = (verdict: Verdict): boolean => ownVerdicts.includes(verdict);
-const needsBuild = (verdict: Verdict): boolean => verdict !== 'live' && verdict !== 'unrelated';
+const ownVerdicts: readonly FileRole[] = ['definition', 'buildFile', 'source', 'buildInput'];
+const isOwn = (verdict: FileRole): boolean => ownVerdicts.includes(verdict);
+const needsBuild = (verdict: FileRole): boolean => verdict !== 'live' && verdict !== 'unrelated';
 
 export function decideSave(files: readonly SavedFile[], apps: Apps): SaveDecision {
   const table = files.map((file) => judgeFile(file, apps));
@@ -110,11 +110,11 @@ export function decideSave(files: readonly SavedFile[], apps: Apps): SaveDecisio
 }
 
 /** One file's verdicts, by the apps' ids. */
-type Row = ReadonlyMap<string, Verdict>;
+type Row = ReadonlyMap<string, FileRole>;
 
-const isLive = (verdict: Verdict): boolean => verdict === 'live';
+const isLive = (verdict: FileRole): boolean => verdict === 'live';
 
-function listIds(row: Row, matches: (verdict: Verdict) => boolean): string[] {
+function listIds(row: Row, matches: (verdict: FileRole) => boolean): string[] {
   return [...row].flatMap(([id, verdict]) => (matches(verdict) ? id : []));
 }
 
@@ -128,12 +128,12 @@ function judgeFile(file: SavedFile, apps: Apps): Row {
   return row;
 }
 
-function judgeDefinition({ path }: SavedFile, app: WatchedApp): Verdict {
+function judgeDefinition({ path }: SavedFile, app: WatchedApp): FileRole {
   if (app.definitionFile === path) return 'definition';
   return app.mayBuildFromAnyFile && app.liveBuild === undefined ? 'possibleInput' : 'unrelated';
 }
 
-function judgeOtherFile({ path, isSettings, liveIds, isIgnored }: SavedFile, app: WatchedApp, id: string): Verdict {
+function judgeOtherFile({ path, isSettings, liveIds, isIgnored }: SavedFile, app: WatchedApp, id: string): FileRole {
   if (isSettings) return app.mayBuildFromAnyFile ? 'possibleInput' : 'settings';
   if (liveIds.includes(id)) {
     if (app.isBuildFile(path)) return 'buildFile';
@@ -169,7 +169,7 @@ function decideForApp(judged: JudgedApp): AppDecision {
   };
 }
 
-const verdictTexts: Readonly<Partial<Record<Verdict, string>>> = {
+const verdictTexts: Readonly<Partial<Record<FileRole, string>>> = {
   source: 'gets new tasks, since it runs from the folder of',
   buildFile: 'is built, since its image depends on',
   buildInput: 'is built, since its image may contain',
@@ -188,7 +188,7 @@ function explain({ id, app: { condition }, files, verdicts, builds }: JudgedApp)
   if (condition?.kind === 'restarts' && condition.reason)
     return { level: 'note', text: `${id} gets new tasks, since ${condition.reason}` };
   for (const [verdict, text] of Object.entries(verdictTexts)) {
-    const file = files[verdicts.indexOf(verdict as Verdict)];
+    const file = files[verdicts.indexOf(verdict as FileRole)];
     if (file) return { level: file.liveIds.includes(id) ? 'note' : 'detail', text: `${id} ${text} ${file.name}` };
   }
   if (!condition) return undefined;

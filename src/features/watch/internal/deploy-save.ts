@@ -12,7 +12,7 @@ import type { SaveReport } from '../front.ts';
 import type { SavePlan } from './apply-plan.ts';
 import { decideSave, listDecidedIds, type SaveDecision } from './decide-save.ts';
 import { inspectSave } from './inspect-save.ts';
-import type { PlannedBatch } from './member-plans.ts';
+import type { SaveBatch } from './member-plans.ts';
 import { isClusterRemoved } from './outages.ts';
 import { planSave } from './plan-save.ts';
 import { addSave } from './rollout-reports.ts';
@@ -132,7 +132,7 @@ async function finishSave(save: Save, prepared: PreparedSave, hasNewErrors: bool
   const { context, watch, report } = save;
   const { scheduler } = watch;
   while (!context.signal.aborted && listOwnAttempts(watch).some((each) => isUnderWay(scheduler.schedule, each)))
-    await watch.scheduleChanged.wait();
+    await watch.nextSchedule.promise;
   context.signal.throwIfAborted();
   const hasNews = ({ goal, origin, phase }: Attempt) =>
     phase === 'failed' || (goal !== 'jobs' && origin.changes.length > 0);
@@ -151,7 +151,7 @@ async function finishSave(save: Save, prepared: PreparedSave, hasNewErrors: bool
 function confirmUnchanged(
   { context, watch }: Save,
   options: DeployOptions,
-  batches: readonly PlannedBatch[],
+  batches: readonly SaveBatch[],
 ): Promise<Deployed | undefined> {
   const title = `deploy ${batches.flatMap(({ roots }) => roots).join(', ')}`;
   const deploy = () => runDeployment(context, watch.destination, { title, apps: [], change: emptyChange }, options);

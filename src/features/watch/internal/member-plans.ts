@@ -4,25 +4,16 @@
 import { isIdInGroup, parentOf, toAbsoluteId } from '#protocols/marathon/definition/path-id';
 import type { Preparation } from '../../../config/types.ts';
 import { allApps } from '../../definitions/definition.ts';
-import {
-  type Batch,
-  listDependencies,
-  listPredecessors,
-  orderByDependencies,
-} from '../../definitions/deployment-order.ts';
+import { listDependencies } from '../../definitions/deployment-order.ts';
 import { addLiveFields, type LiveFields } from '../../definitions/live-fields.ts';
 import type { GroupShape, WorkloadDefinition } from '../../definitions/shape.ts';
-import type { PlannedChange, PlannedDeployment } from '../../deploy/types.ts';
+import { listIndirectWaits } from '../../deploy/schedule.ts';
+import type { PlannedBatch, PlannedChange, PlannedDeployment } from '../../deploy/types.ts';
 import { readInputDefinition, withoutProvenance } from '../../planner/inputs.ts';
 
-/** A deployment of plain `deploy`: the apps of a file, a pod or a group. */
-export interface PlannedBatch {
+/** A batch of a save's plan. Its waits include the indirect ones, since a save leaves most batches out. */
+export interface SaveBatch extends PlannedBatch {
   index: number;
-  /** The indexes of the batches that it waits for. */
-  predecessors: number[];
-  definitions: Batch;
-  /** The ids of its apps, or of its group. */
-  roots: string[];
   /** The roots of the batches that precede it. */
   earlierRoots: string[];
   /** The apps that its group no longer has. */
@@ -33,7 +24,7 @@ interface PlanBase {
   /** Identifies the same app or group in different saves. */
   key: string;
   id: string;
-  batch: PlannedBatch;
+  batch: SaveBatch;
   /** It changes with what is deployed, and not with what runs. */
   fingerprint: string;
   /** What the planner recognises an unchanged app by. */
@@ -61,7 +52,7 @@ interface GroupMemberPlan extends PlanBase {
 
 export type MemberPlan = AppMemberPlan | GroupMemberPlan;
 
-type Planned = Pick<PlannedDeployment, 'definitions' | 'changes' | 'images' | 'inputs' | 'local' | 'outdatedIds'> & {
+type Planned = Pick<PlannedDeployment, 'definitions' | 'batches' | 'changes' | 'images'> & {
   liveFields?: ReadonlyMap<string, LiveFields>;
 };
 
@@ -70,22 +61,13 @@ type Planned = Pick<PlannedDeployment, 'definitions' | 'changes' | 'images' | 'i
  * @param missingIds the apps that couldn't be planned
  */
 export function planMembers(planned: Planned, missingIds: readonly string[]): MemberPlan[] {
-  const appsWithJobs = planned.local?.prepare?.map(({ app }) => toAbsoluteId(app));
-  const batches = orderByDependencies(planned.definitions, appsWithJobs);
-  const roots = batches.map(({ apps, groups }) => [...apps, ...groups].map(({ id }) => id));
-  const predecessors = listPredecessors(batches, planned.local?.parallel);
-  const all = batches.flatMap((definitions, index) => {
-    const removals = planned.changes.filter(
-      ({ id, change }) => change === 'remove' && definitions.groups.some((group) => isIdInGroup(id, group.id)),
-    );
-    const batch = {
-      index,
-      predecessors: predecessors[index]!,
-      definitions,
-      roots: roots[index]!,
-      earlierRoots: roots.slice(0, index).flat(),
-      removedIds: removals.map(({ id }) => id),
-    };
+  const waits = listIndirectWaits(planned.batches);
+  const all = planned.batches.flatMap((plannedBatch, index) => {
+    const { definitions, steps } = plannedBatch;
+    const removedIds = steps.filter(({ change }) => change === 'remove').map(({ id }) => id);
+    const removals = planned.changes.filter(({ id, change }) => change === 'remove' && removedIds.includes(id));
+    const earlierRoots = planned.batches.slice(0, index).flatMap(({ roots }) => roots);
+    const batch = { ...plannedBatch, index, after: waits[index]!, earlierRoots, removedIds };
     return [
       ...definitions.groups.map((group) => planGroup(planned, batch, group, removals)),
       ...allApps(definitions).map(({ id, definition }) => planAppMember(planned, batch, { ...definition, id })),
@@ -99,15 +81,14 @@ export function planMembers(planned: Planned, missingIds: readonly string[]): Me
   );
 }
 
-function planAppMember(planned: Planned, batch: PlannedBatch, app: WorkloadDefinition): AppMemberPlan {
+function planAppMember(planned: Planned, batch: SaveBatch, app: WorkloadDefinition): AppMemberPlan {
   const { id, dependencies } = app;
   const isRelative = batch.definitions.groups.length > 0 && Array.isArray(dependencies);
   const definition = isRelative
     ? { ...app, dependencies: dependencies.map((each) => toAbsoluteId(String(each), parentOf(id))) }
     : app;
   const builtNames = planned.images.map(({ name }) => name);
-  const jobs = planned.local?.prepare?.filter((item) => toAbsoluteId(item.app) === id) ?? [];
-  const inputs = planned.inputs?.get(id);
+  const { jobs = [], inputs, isForSave = false } = batch.steps.findLast((step) => step.id === id) ?? {};
   const live = planned.liveFields?.get(id);
   const desired = inputs ? readInputDefinition(inputs) : withoutProvenance(definition, builtNames);
   return {
@@ -119,18 +100,13 @@ function planAppMember(planned: Planned, batch: PlannedBatch, app: WorkloadDefin
     fingerprint: JSON.stringify([desired, jobs, live?.version.id]),
     inputs,
     changes: planned.changes.filter((change) => change.id === id).slice(-1),
-    isOutdated: planned.outdatedIds.includes(id),
+    isOutdated: isForSave,
     needs: [],
     jobs,
   };
 }
 
-function planGroup(
-  planned: Planned,
-  batch: PlannedBatch,
-  group: GroupShape,
-  changes: PlannedChange[],
-): GroupMemberPlan {
+function planGroup(planned: Planned, batch: SaveBatch, group: GroupShape, changes: PlannedChange[]): GroupMemberPlan {
   const { id } = group;
   const omitMembers = ({ apps: _apps, pods: _pods, groups, ...fields }: GroupShape): GroupShape => ({
     ...fields,

@@ -12,7 +12,8 @@ import { listDependencies } from '../../definitions/deployment-order.ts';
 import { selectApps } from '../../definitions/select-apps.ts';
 import { assertRemovalsConfirmed } from '../../deploy/confirmed-removals.ts';
 import { planDeployment } from '../../deploy/deploy.ts';
-import type { PlannedDeployment, PlanOptions } from '../../deploy/types.ts';
+import { planBatches } from '../../deploy/plan-batches.ts';
+import type { PlannedChange, PlannedDeployment, PlanOptions } from '../../deploy/types.ts';
 import type { WatchClaim } from '../../deploy/watched-apps.ts';
 import type { FailureIsolation } from '../../loading/failure-isolation.ts';
 import { listChangedIds } from '../../loading/problems.ts';
@@ -204,16 +205,15 @@ function omitFailedApps(
   isolation: FailureIsolation,
   planErrors: ReadonlyMap<string, unknown>,
 ): PlannedDeployment {
+  if (isolation.files.size + planErrors.size === 0) return planned;
   const soundFiles = planned.definitions.filter(({ source }) => !isolation.files.has(source));
-  return {
-    ...planned,
-    definitions:
-      planErrors.size === 0 ? soundFiles : soundFiles.map((file) => selectApps(file, (id) => !planErrors.has(id))),
-    changes: planned.changes.filter(
-      ({ id, change }) =>
-        !planErrors.has(id) && (change !== 'remove' || soundFiles.some((file) => hasGroupOf(file, id))),
-    ),
-  };
+  const definitions =
+    planErrors.size === 0 ? soundFiles : soundFiles.map((file) => selectApps(file, (id) => !planErrors.has(id)));
+  const isSound = ({ id, change }: Pick<PlannedChange, 'id' | 'change'>) =>
+    !planErrors.has(id) && (change !== 'remove' || soundFiles.some((file) => hasGroupOf(file, id)));
+  const steps = [...new Set(planned.batches.flatMap((batch) => batch.steps))].filter(isSound);
+  const batches = planBatches(definitions, steps, planned.orderFacts);
+  return { ...planned, definitions, batches, changes: planned.changes.filter(isSound) };
 }
 
 /** Lists the dependencies that no readable file defines, and that don't run either. */

@@ -2,7 +2,7 @@
 import { fallBackTo } from '#support/ignored-errors';
 import type { Deployed } from '../../rollout/run-deployment.ts';
 import type { SaveReport } from '../front.ts';
-import type { PlannedBatch } from './member-plans.ts';
+import type { SaveBatch } from './member-plans.ts';
 import { type Attempt, isComplete, isFinished, type Schedule } from './schedule.ts';
 import { findHolder, isGroupHeld, isUnderWay, lacksMember, listBatches } from './turns.ts';
 
@@ -13,7 +13,7 @@ export interface ReportedSave {
   /** Whether it has reported a definition or a build as broken. */
   hasErrors: boolean;
   /** Returns an outcome that stands for the batches which the save leaves alone. */
-  confirmUnchanged(batches: readonly PlannedBatch[]): Promise<Deployed | undefined>;
+  confirmUnchanged(batches: readonly SaveBatch[]): Promise<Deployed | undefined>;
 }
 
 export interface RolloutReporter {
@@ -25,7 +25,7 @@ export interface RolloutReporter {
   /** What each attempt was last said to wait for. */
   reportedNotes: WeakMap<Attempt['origin'], string>;
   /** The outcomes since the latest plan that have no event yet. */
-  outcomes: Map<PlannedBatch, Deployed>;
+  outcomes: Map<SaveBatch, Deployed>;
   /** Whether the latest save has had its events. */
   hasEvents: boolean;
   hasNewApps: boolean;
@@ -98,7 +98,7 @@ function print(reporter: RolloutReporter, work: () => void | Promise<void>): voi
 function reportEvents(
   reporter: RolloutReporter,
   { report, confirmUnchanged }: ReportedSave,
-  batches: readonly PlannedBatch[],
+  batches: readonly SaveBatch[],
   isAllRunning: boolean,
 ): void {
   const outcomes = new Map(reporter.outcomes);
@@ -135,7 +135,7 @@ function describeWait(schedule: Schedule, attempt: Attempt): string | undefined 
 function reportBatch(
   reporter: RolloutReporter,
   schedule: Schedule,
-  batch: PlannedBatch,
+  batch: SaveBatch,
   members: readonly Attempt[],
 ): void {
   const { reportedOutcomes } = reporter;

@@ -4,7 +4,7 @@ import { allApps, isPod, mapApps } from '../../definitions/definition.ts';
 import { selectMembers } from '../../definitions/select-apps.ts';
 import type { WorkloadDefinition } from '../../definitions/shape.ts';
 import { deployBatch, prepareBatch } from '../../deploy/deploy.ts';
-import type { BatchRun } from '../../deploy/types.ts';
+import type { BatchRun, Command } from '../../deploy/types.ts';
 import { type ChangeRequest, emptyChange, type MarathonChange, toChange } from '../../rollout/change.ts';
 import type { Deployed } from '../../rollout/run-deployment.ts';
 import { isLeftAlone } from './apply-rollout.ts';
@@ -12,7 +12,7 @@ import { type Attempt, listAttempts, type Rollout, type Schedule } from './sched
 import type { Scheduler } from './scheduler.ts';
 
 /** What a rollout needs from the latest save. */
-export type RolloutRun = Pick<BatchRun, 'context' | 'destination' | 'request' | 'options'>;
+export type RolloutRun = Command & Pick<BatchRun, 'turn'>;
 
 /** Runs the members' jobs, and deploys the members. It may be repeated. @returns undefined if only jobs were to run */
 export async function runRollout(
@@ -55,12 +55,11 @@ function describeBatch(
 ): Omit<BatchRun, keyof RolloutRun> {
   const ids = members.flatMap(({ sent }) => sent?.definition.id ?? []);
   const keptIds = [...schedule.deployedInputs.keys()];
-  const { definitions, roots, earlierRoots } = batch;
+  const { definitions, roots, steps } = batch;
   if (!isWhole) {
     const unstored = listUnstoredDefinitions(members).filter(({ id }) => !keptIds.includes(id));
     const change = toPartialChange(unstored, listGroupFields(schedule, batch));
-    const others = [...earlierRoots, ...roots.filter((root) => !ids.includes(root))];
-    return { batch: selectMembers(definitions, (id) => ids.includes(id)), roots: ids, earlierRoots: others, change };
+    return { batch: selectMembers(definitions, (id) => ids.includes(id)), roots: ids, steps, change };
   }
   const withStoredDefinition = (app: WorkloadDefinition, id: string) => {
     const { sent, plan } = schedule.attempts.get(id) ?? {};
@@ -71,7 +70,7 @@ function describeBatch(
   return {
     batch: { ...definitions, apps: allDefinitions, groups },
     roots,
-    earlierRoots,
+    steps,
     keptIds,
     ...(!hasAllApps && { awaitedApps: ids }),
   };

@@ -3,7 +3,7 @@ import type { WorkloadDefinition } from '../../definitions/shape.ts';
 import type { PlannedChange } from '../../deploy/types.ts';
 import type { AppProgress } from '../../rollout/app-progress.ts';
 import type { Deployed } from '../../rollout/run-deployment.ts';
-import type { MemberPlan, PlannedBatch } from './member-plans.ts';
+import type { MemberPlan, SaveBatch } from './member-plans.ts';
 
 /** One attempt to deploy an app, or a group's own fields and removals. */
 export type Attempt = Readonly<{
@@ -39,7 +39,7 @@ type Phase =
 /** The attempts that go to Marathon as one deployment. */
 export type Rollout = Readonly<{
   id: number;
-  batch: PlannedBatch;
+  batch: SaveBatch;
   keys: readonly string[];
   /** Whether the whole file or group can be sent, because that leaves its other apps as they are. */
   isWhole: boolean;

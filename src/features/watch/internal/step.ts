@@ -1,5 +1,6 @@
 // The one writer of the schedule: a pure step from a state and an event to the next state, and the effects that are due.
 import { messageOf } from '#support/errors';
+import { maxRunningBatches } from '../../deploy/schedule.ts';
 import type { AppProgress } from '../../rollout/app-progress.ts';
 import type { Deployed } from '../../rollout/run-deployment.ts';
 import { applyPlan, beginSave, type SavePlan, selectNewErrors } from './apply-plan.ts';
@@ -141,6 +142,7 @@ function stopIfReplaced(state: Schedule, rollout: Rollout): Schedule {
 /** The change of a replaced rollout may still be on its way, and must not overtake this one. Nor is a job cut short. */
 function startIfFree(state: Schedule, rollout: Rollout): Schedule {
   if (rollout.phase !== 'queued') return state;
+  if (state.rollouts.filter(({ phase }) => phase === 'running').length >= maxRunningBatches) return state;
   const keys = listAttempts(state, rollout.keys).flatMap(({ plan }) => [plan.key, ...plan.changes.map(({ id }) => id)]);
   const isInTheWay = (other: Rollout) => other.phase === 'stopping' && other.keys.some((key) => keys.includes(key));
   return state.rollouts.some(isInTheWay) ? state : withRollout(state, { ...rollout, phase: 'running' });

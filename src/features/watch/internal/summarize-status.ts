@@ -4,7 +4,7 @@ import { messageOf } from '#support/errors';
 import { summarizeFailure } from '#support/text/error-line';
 import { compareText } from '#support/values/compare';
 import { withIncidents } from '../../app-state/judge.ts';
-import type { Verdict } from '../../app-state/state.ts';
+import type { StateWithDetail } from '../../app-state/state.ts';
 import type { Incident } from '../../incidents/types.ts';
 import { isFailedDeployment } from '../../rollout/deployment-error.ts';
 import type { AppSaveState, SaveState } from '../save-state.ts';
@@ -58,17 +58,17 @@ function summarizeApp(id: string, app: ObservedApp | undefined, inputs: StatusIn
     : undefined;
   const isReloading = app.runtime === 'unhealthy' && mayBeReloading(inputs.liveSavedAt?.get(id), now);
   const { state, detail } = withIncidents(app, inputs.incidents, now);
-  const verdict: Verdict = isReloading ? { state: 'starting' } : { state, detail };
+  const verdict: StateWithDetail = isReloading ? { state: 'starting' } : { state, detail };
   return { id, url, instances, ...withSaveState(verdict, save, app) };
 }
 
-function judgeUndeployed(save: AppSaveState): Verdict {
+function judgeUndeployed(save: AppSaveState): StateWithDetail {
   if (save.phase === 'deploying') return { state: 'deploying' };
   return { state: save.phase === 'held' ? 'waiting' : 'failed', detail: describeSave(save) };
 }
 
 /** Adds to the verdict on Marathon's version that a newer save is on its way, or hasn't reached Marathon. */
-function withSaveState(verdict: Verdict, save: AppSaveState | undefined, app: ObservedApp): Verdict {
+function withSaveState(verdict: StateWithDetail, save: AppSaveState | undefined, app: ObservedApp): StateWithDetail {
   if (!save) return verdict;
   if (save.phase === 'deploying') return { ...verdict, state: 'deploying' };
   // Marathon goes on with a failed deployment that wasn't rolled back, so the app may have recovered since.

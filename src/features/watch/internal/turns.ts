@@ -1,6 +1,6 @@
 /**
  * Decides when the attempts of a schedule start, and which of them share a deployment. While nothing is known to be broken,
- * a save is deployed like a plain `deploy`: batch after batch, each as one deployment.
+ * a save is deployed like a plain `deploy`: each batch is one deployment, and waits as deploy/schedule.ts says.
  *
  * An app that is only slow isn't broken, because a timer can't tell it from one that hangs. After a deployment has
  * failed, its apps are followed one by one, since the next change of one app would cancel a shared deployment for all.
@@ -8,7 +8,9 @@
 
 import { isIdInGroup } from '#protocols/marathon/definition/path-id';
 import { allApps } from '../../definitions/definition.ts';
-import type { PlannedBatch } from './member-plans.ts';
+import { hasReached, listJobWaits, type Stage } from '../../deploy/schedule.ts';
+import type { BatchWait } from '../../deploy/types.ts';
+import type { SaveBatch } from './member-plans.ts';
 import {
   type Attempt,
   isBroken,
@@ -28,7 +30,7 @@ export interface Holder {
 }
 
 /** Lists the attempts of the latest plan by their batches, in the order of the files. */
-export function listBatches({ attempts, errors }: Schedule): Map<PlannedBatch, Attempt[]> {
+export function listBatches({ attempts, errors }: Schedule): Map<SaveBatch, Attempt[]> {
   const planned = [...attempts.values()].filter(({ plan }) => !errors.apps.has(plan.key));
   return Map.groupBy(planned, ({ plan }) => plan.batch);
 }
@@ -49,13 +51,13 @@ export function queueDueRollouts(schedule: Schedule): Schedule {
 
 function queueReadyAttempts(
   schedule: Schedule,
-  batch: PlannedBatch,
+  batch: SaveBatch,
   waiting: (Attempt & { phase: 'waiting' })[],
 ): Schedule {
   const isWaiting = (key: string) => waiting.some(({ plan }) => plan.key === key);
   const isReady = (attempt: Attempt) => listUnmetNeeds(schedule, attempt).every(isWaiting);
   const ready = waiting.filter(isReady);
-  const predecessors = listPredecessors(schedule, batch, Math.max(...ready.map(({ save }) => save)));
+  const predecessors = listPredecessors(schedule, batch.after, Math.max(...ready.map(({ save }) => save)));
   const updated = waiting.map((attempt) => {
     const needed = listAttempts(schedule, listUnmetNeeds(schedule, attempt));
     const awaited = [...needed, ...(ready.includes(attempt) ? predecessors : [])];
@@ -78,7 +80,7 @@ function queueRollout(schedule: Schedule, members: readonly Attempt[], save: num
   return { ...withAttempts(schedule, started), rollouts: [...rollouts, rollout], nextRolloutId: id + 1 };
 }
 
-function canSendWhole(schedule: Schedule, batch: PlannedBatch, members: readonly Attempt[]): boolean {
+function canSendWhole(schedule: Schedule, batch: SaveBatch, members: readonly Attempt[]): boolean {
   const others = allApps(batch.definitions)
     .flatMap(({ id }) => schedule.attempts.get(id) ?? [])
     .filter((attempt) => !members.includes(attempt));
@@ -92,7 +94,7 @@ function canSendWhole(schedule: Schedule, batch: PlannedBatch, members: readonly
 }
 
 /** Whether an app of the batch's group couldn't be planned. */
-export function lacksMember({ errors }: Schedule, { roots }: PlannedBatch): boolean {
+export function lacksMember({ errors }: Schedule, { roots }: SaveBatch): boolean {
   return [...errors.apps.keys()].some((id) => roots.some((root) => isIdInGroup(id, root)));
 }
 
@@ -108,14 +110,35 @@ function listUnmetNeeds({ attempts, errors, unknownIds }: Schedule, { plan, goal
 }
 
 /**
- * Lists the unfinished apps of earlier files, since plain `deploy` has that order too. A deployment with a broken app doesn't
- * count, and neither does an earlier save, whose app may never start.
+ * Lists the apps of earlier batches that haven't got as far as the waits ask. A deployment with a broken app doesn't count,
+ * and neither does an earlier save, whose app may never start.
  */
-function listPredecessors(schedule: Schedule, batch: PlannedBatch, save: number): Attempt[] {
+function listPredecessors(schedule: Schedule, waits: readonly BatchWait[], save: number): Attempt[] {
+  const goals = new Map(waits.map(({ index, until }) => [index, until]));
   return [...listBatches(schedule)].flatMap(([{ index }, attempts]) => {
-    const relevant = batch.predecessors.includes(index) ? attempts.filter((attempt) => attempt.save >= save) : [];
-    return relevant.some(isBroken) ? [] : relevant.filter((attempt) => isUnderWay(schedule, attempt));
+    const goal = goals.get(index);
+    const relevant = attempts.filter((attempt) => attempt.save >= save);
+    if (!goal || relevant.some(isBroken)) return [];
+    return relevant.filter(
+      (attempt) => isUnderWay(schedule, attempt) && !hasReached(findStage(schedule, attempt), goal),
+    );
   });
+}
+
+/** An attempt has got as far as its rollout, since groups and apps that only run their jobs send nothing themselves. */
+function findStage(schedule: Schedule, { plan, phase }: Attempt): Stage {
+  const rollout = schedule.rollouts.findLast(({ keys }) => keys.includes(plan.key));
+  if (phase !== 'running' || !rollout) return 'waiting';
+  const sent = listAttempts(schedule, rollout.keys).flatMap((member) => member.sent ?? []);
+  if (sent.length === 0) return 'started';
+  return sent.some(({ progress }) => progress !== undefined) ? 'stored' : 'prepared';
+}
+
+/** Whether the due jobs of a rollout may run, since no earlier batch of its save is under way. */
+export function mayRunJobs(schedule: Schedule, { keys }: Rollout): boolean {
+  const isAlone = ({ plan, save }: Attempt) =>
+    listPredecessors(schedule, listJobWaits(plan.batch.index), save).length === 0;
+  return listAttempts(schedule, keys).every(isAlone);
 }
 
 function findBrokenNeed(schedule: Schedule, attempt: Attempt): string | undefined {
@@ -152,7 +175,7 @@ export function findHolder(schedule: Schedule, attempt: Attempt): Holder | undef
   const outdated = listBatches(schedule)
     .get(plan.batch)
     ?.filter(({ phase }) => phase === 'outdated');
-  const awaited = [...needed, ...listPredecessors(schedule, plan.batch, save), ...(outdated ?? [])];
+  const awaited = [...needed, ...listPredecessors(schedule, plan.batch.after, save), ...(outdated ?? [])];
   const started = awaited.filter((other) => other.phase !== 'waiting' && other.plan.kind === 'app');
   const holder =
     started.find(({ goal, sent }) => goal !== 'jobs' && sent?.progress !== 'up') ?? started[0] ?? awaited[0];

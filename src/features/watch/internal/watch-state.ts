@@ -1,13 +1,14 @@
 // The resources that the saves of `deploy --watch` share, and the handlers of its scheduler's effects.
 
-import { type AutoResetEvent, createAutoResetEvent } from '#support/async/promises';
+import { untilAborted } from '#support/async/promises';
 import { watchFiles } from '#support/files/file-watch';
 import { statePaths } from '../../../runtime/paths.ts';
 import type { OperationContext } from '../../context.ts';
-import type { DefinitionsWatcher, PlannedDeployment } from '../../deploy/types.ts';
+import type { BatchTurn, DefinitionsWatcher, PlannedDeployment } from '../../deploy/types.ts';
 import { createWatchClaim } from '../../deploy/watched-apps.ts';
 import { createJobWatch, type JobWatch } from '../../jobs/job-watch.ts';
-import type { Deployed, DeployOptions } from '../../rollout/run-deployment.ts';
+import { createPeerGroup, type Peer, type PeerGroup } from '../../rollout/peers.ts';
+import { type Deployed, type DeployOptions, hasStartedApps } from '../../rollout/run-deployment.ts';
 import type { Destination } from '../../targets/destination.ts';
 import { isTaskOf } from '../../tasks/app-tasks.ts';
 import type { WatchFront } from '../front.ts';
@@ -23,6 +24,7 @@ import { createRolloutReporter, findReport, type RolloutReporter, reportRollouts
 import { runRollout } from './run-rollout.ts';
 import { type Attempt, createSchedule, listAttempts, type Rollout } from './schedule.ts';
 import { createScheduler } from './scheduler.ts';
+import { mayRunJobs } from './turns.ts';
 import { type FileSelection, selectWatched } from './watched-files.ts';
 
 export interface Watch extends Planner, WatchedOutput {
@@ -39,8 +41,10 @@ export interface Watch extends Planner, WatchedOutput {
   forcedJobs?: Set<string>;
   jobs: JobWatch;
   reporter: RolloutReporter;
-  /** Is set after each change of the schedule. */
-  scheduleChanged: AutoResetEvent;
+  /** Resolves at the next change of the schedule. */
+  nextSchedule: PromiseWithResolvers<void>;
+  /** The rollouts of the latest save that has any. An app of an earlier save may never start, so it excuses nothing. */
+  peers?: { save: number; group: PeerGroup };
   retryThroughOutages: RetryThroughOutages;
 }
 
@@ -75,7 +79,7 @@ export function createWatch(
     jobs: createJobWatch((text) => progress.warn(text), front.reportJob),
     images: createImageCleaner(env),
     reporter: createRolloutReporter((text) => progress.note(text)),
-    scheduleChanged: createAutoResetEvent(),
+    nextSchedule: Promise.withResolvers(),
     retryThroughOutages: createOutageRetrier(context, destination, front.reportError),
     scheduler: createScheduler(createSchedule(), {
       signal,
@@ -88,7 +92,8 @@ export function createWatch(
       onChange(schedule) {
         updateSaveState(watch.saveState, schedule);
         reportRollouts(watch.reporter, schedule);
-        watch.scheduleChanged.set();
+        watch.nextSchedule.resolve();
+        watch.nextSchedule = Promise.withResolvers();
       },
     }),
   };
@@ -101,26 +106,52 @@ async function deployRollout(context: OperationContext, watch: Watch, rollout: R
   const members = listAttempts(scheduler.schedule, rollout.keys);
   const submissions: Promise<unknown>[] = [];
   const hasRetry = members.some(({ origin }) => origin.isRetry);
+  const peer = planned.orderFacts && joinPeers(watch, members[0]?.save ?? 0, rollout.batch.index);
+  let hasChangedApps = false;
   const run = {
     context: { ...context, progress: findReport(watch.reporter, members).followDeployment(context.signal, hasRetry) },
     destination,
     request: { ...planned, forcedJobs, titlePrefix: 'deploy ' },
     options: { ...options, confirmedRemovals, watch: createWatcher(watch, rollout, submissions) },
+    turn: createTurn(watch, rollout, peer, context.signal),
   };
   // A deployment reports the failures of the apps that it changes, so their incidents are left out meanwhile.
   const changedIds = listChangedApps(members);
   for (const id of changedIds) reportedUntil.set(id, Infinity);
   try {
     const outcome = await watch.retryThroughOutages(context.signal, () => runRollout(run, scheduler, rollout));
+    hasChangedApps = outcome !== undefined && hasStartedApps(outcome);
     for (const { plan } of members) forcedJobs?.delete(plan.key);
     // If somebody deploys a removed app again, the answer no longer covers it.
     for (const id of outcome && rollout.isWhole ? rollout.batch.removedIds : []) confirmedRemovals?.delete(id);
     return outcome;
   } finally {
+    peer?.leave(hasChangedApps);
     // An abort doesn't stop a request.
     await Promise.allSettled(submissions);
     for (const id of changedIds) reportedUntil.set(id, Date.now());
   }
+}
+
+function joinPeers(watch: Watch, save: number, position: number): Peer {
+  if (!watch.peers || watch.peers.save < save) watch.peers = { save, group: createPeerGroup() };
+  return watch.peers.group.join(position);
+}
+
+/** The schedule learns of a rollout's stages from its events. */
+function createTurn(watch: Watch, rollout: Rollout, peer: Peer | undefined, signal: AbortSignal): BatchTurn {
+  const { earlierRoots, roots } = rollout.batch;
+  const mayRun = () => mayRunJobs(watch.scheduler.schedule, rollout);
+  const wait = async () => {
+    while (!mayRun()) await untilAborted(watch.nextSchedule.promise, signal);
+  };
+  return {
+    peer,
+    listOtherRoots: () => [...earlierRoots, ...roots],
+    mayRunJobs: mayRun,
+    waitToRunJobs: () => peer?.whileIdle(wait()) ?? wait(),
+    reach() {},
+  };
 }
 
 function listChangedApps(members: readonly Attempt[]): string[] {

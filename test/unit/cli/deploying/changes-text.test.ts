@@ -43,6 +43,6 @@ it.each([
 ])('says "%s"', (text, kind, before, after, fields) => {
   const action = { kind, instances: { before, after }, ...fields };
   const changes = [{ id: '/a', change: 'update', differences: [], data: 'trash', action }];
-  const planned = { changes, losses: [], podIds: [] } as never;
+  const planned = { changes, losses: [], batches: [] } as never;
   expect(formatPlan(planned, createStyle(false))).toBe(`~ /a changes\n    ${text}`);
 });

@@ -15,6 +15,7 @@ import { loadDefinitions } from '../../../../src/features/loading/load.ts';
 import { rollBack } from '../../../../src/features/rollout/internal/rollback.ts';
 import { statePaths } from '../../../../src/runtime/paths.ts';
 import { buildDestination } from '../../../support/builders.ts';
+import { buildRequest } from '../../../support/planned-batches.ts';
 import { skippedWithout } from '../../../support/skipped.ts';
 import { createRecordingContext, recordProgress } from '../recorded-progress.ts';
 import { emptyState } from '../scripted-marathon.ts';
@@ -35,7 +36,7 @@ it('a failure names what was not deployed after it', async () => {
   });
   const files = ['a', 'b', 'c', 'd'].map((id) => toDefinitions(`${id}.json`, { id, cmd: 'sleep 9' }));
   await expect(
-    deployDefinitions(context, destination, { definitions: files }, { timeoutSeconds: 1, wait: false, force: true }),
+    deployDefinitions(context, destination, buildRequest(files), { timeoutSeconds: 1, wait: false, force: true }),
   ).rejects.toThrow('refused');
   expect(warnings).toEqual(['not deployed: /c, /d']);
 });
@@ -89,7 +90,7 @@ describe('the patched fields of a deployment', () => {
     const destination = buildDestination({ name: 'test', marathon, cluster, ownDeployments: { begin() {} } });
     const context = { cwd: '/', env, progress, signal: new AbortController().signal };
     const file = { ...toDefinitions('a.json', { id: '/a', cmd: 'serve' }), patchedFields: { '/a': ['mem'] } };
-    await deployDefinitions(context, destination, { definitions: [file] }, { timeoutSeconds: 60, wait: false });
+    await deployDefinitions(context, destination, buildRequest([file]), { timeoutSeconds: 60, wait: false });
     return { folder, warnings, copyFilesToNodes };
   }
 

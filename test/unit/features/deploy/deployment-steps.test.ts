@@ -1,6 +1,6 @@
 // What `deploy` does around a deployment: its progress, cancelled upgrades, and `--rollback`.
 
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { DevclusterError } from '#support/errors';
 import type { AppInput } from '../../../../src/clients/marathon.ts';
 import { toDefinitions } from '../../../../src/features/definitions/definition.ts';
@@ -14,7 +14,7 @@ import { readStateBefore } from '../../../../src/features/rollout/internal/rollb
 import { planRemoval } from '../../../../src/features/rollout/removal.ts';
 import { runDeployment } from '../../../../src/features/rollout/run-deployment.ts';
 import { buildDestination } from '../../../support/builders.ts';
-import { stubMachineLoad } from '../../../support/machine-load.ts';
+import { buildRequest } from '../../../support/planned-batches.ts';
 import { recordProgress } from '../recorded-progress.ts';
 import { crashed, createScriptedMarathon, healthyApp, idlePod, notFound, withOldTask } from '../scripted-marathon.ts';
 
@@ -283,7 +283,7 @@ describe('a group that removes an app with data', () => {
     client.removeApp = () => changeTo([]);
     client.putApps = () => changeTo([db]);
     const run = (rollback: boolean) =>
-      deployDefinitions(context, destination, { definitions: [group] }, { ...limits, rollback });
+      deployDefinitions(context, destination, buildRequest([group]), { ...limits, rollback });
     return { ...marathon, changeTo, run };
   }
 
@@ -337,38 +337,4 @@ it.each([
       ? { kind: 'putApp', app: { id: '/web', role: newRole }, options: { isDefinitionRollback: true } }
       : { kind: 'restoreVersion', id: '/web', version: '1' },
   );
-});
-
-describe('the suggestion of `parallel: true`', () => {
-  /** Deploys a project of two files, each of which takes `seconds`. @returns the notes */
-  async function deployProject({ seconds = 11, settings = {}, fields = {}, isBrief = true }) {
-    stubMachineLoad();
-    vi.useFakeTimers({ toFake: ['performance'] });
-    onTestFinished(() => void vi.useRealTimers());
-    const { client, accept, context, destination, notes } = setUp();
-    context.progress.isBrief = isBrief;
-    client.putApp = () => {
-      vi.advanceTimersByTime(seconds * 1000);
-      return accept([]);
-    };
-    const apps = [{ id: '/db' }, { id: '/web', ...fields }];
-    const definitions = apps.map((app) => toDefinitions('app.json', { ...app, cmd: 'serve' }));
-    await deployDefinitions(context, destination, { definitions, local: { apps: [], ...settings } }, limits);
-    return notes;
-  }
-
-  it('names the time that independent apps would save', async () => {
-    expect(await deployProject({})).toEqual([
-      'With `parallel: true` in devcluster.yml, the apps would start at once, up to 11 s sooner.',
-    ]);
-  });
-
-  it.each([
-    ['for a small saving', { seconds: 10 }],
-    ['if one app depends on the other', { fields: { dependencies: ['/db'] } }],
-    ['if the project has decided against it', { settings: { parallel: false } }],
-    ['in a log', { isBrief: false }],
-  ])('is left out %s', async (_, options) => {
-    expect(await deployProject(options)).toEqual([]);
-  });
 });

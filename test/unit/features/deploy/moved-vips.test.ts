@@ -5,6 +5,7 @@ import { toDefinitions } from '../../../../src/features/definitions/definition.t
 import { deployDefinitions } from '../../../../src/features/deploy/deploy.ts';
 import { watchVips } from '../../../../src/features/deploy/moved-vips.ts';
 import { buildDestination } from '../../../support/builders.ts';
+import { buildRequest } from '../../../support/planned-batches.ts';
 import { recordProgress } from '../recorded-progress.ts';
 import { emptyState } from '../scripted-marathon.ts';
 
@@ -63,7 +64,7 @@ async function listWarnings(before: object[], after: object[], settings: object 
   });
   const files = [toDefinitions('stock.json', { id: 'stock', cmd: 'serve' })];
   const options = { timeoutSeconds: 60, wait: false, force: true };
-  const deployment = deployDefinitions(context, destination, { definitions: files }, options);
+  const deployment = deployDefinitions(context, destination, buildRequest(files), options);
   await (error ? expect(deployment).rejects.toThrow(error.message) : deployment);
   return warnings;
 }

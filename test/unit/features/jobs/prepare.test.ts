@@ -32,7 +32,8 @@ async function createMigratedCluster() {
   /** Prepares a deployment of the app. @returns whether the user sees the step of its migration */
   const startsMigration = async (app: typeof migrated) => {
     const local = { apps: [], prepare: [{ app: '/web', run: './migrate' }] };
-    const options = { local, timeoutSeconds: 60, jobSignal: context.signal };
+    const turn = { mayRunJobs: () => true, waitToRunJobs: async () => {} };
+    const options = { local, turn, timeoutSeconds: 60, jobSignal: context.signal };
     await prepareApps(context, destination, { apps: [app], groups: [] }, options).catch((error) => {
       if (error !== noMesos) throw error;
     });

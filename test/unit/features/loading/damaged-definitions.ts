@@ -21,6 +21,7 @@ import { loadProject } from '../../../../src/features/project/project.ts';
 import type { Destination } from '../../../../src/features/targets/destination.ts';
 import { makePlan } from '../../../../src/topology/plan.ts';
 import { buildDestination } from '../../../support/builders.ts';
+import { buildRequest } from '../../../support/planned-batches.ts';
 import { makeAllocation } from '../../cluster/fakes.ts';
 import { emptyState } from '../scripted-marathon.ts';
 
@@ -173,7 +174,7 @@ const withoutWaiting = { timeoutSeconds: 1, wait: false, force: true };
 async function deployFile(context: OperationContext, destination: Destination): Promise<unknown> {
   const image = { build: 'never' } as const;
   const { definitions } = await planDeployment(context, destination, { paths: pathsIn(context), image });
-  return deployDefinitions(context, createTarget('1.11.0'), { definitions }, withoutWaiting);
+  return deployDefinitions(context, createTarget('1.11.0'), buildRequest(definitions), withoutWaiting);
 }
 
 export const readers: Record<string, Reader> = {
@@ -188,7 +189,7 @@ export const readers: Record<string, Reader> = {
     const patch = (document: Json) => patchObjects(context, document, { patches, apps: [] }, { cluster: {} });
     const definitions = [loadDefinitionObjects(() => {}, definition, true, patch)];
     await checkDefinitions(context, createCluster(patches), definitions);
-    await deployDefinitions(context, createTarget('1.11.0'), { definitions }, withoutWaiting);
+    await deployDefinitions(context, createTarget('1.11.0'), buildRequest(definitions), withoutWaiting);
   },
   'init --from': (context, { patches }) => proposeConfigForFiles(context, pathsIn(context), createConfig(patches)),
   'init --from --build': async (context, { patches }) =>

@@ -207,7 +207,7 @@ function renderPod(model: Model) {
       {
         containerId: task.id,
         status: task.state,
-        conditions: [],
+        conditions: schedule.hasHealthCheck ? [{ name: 'healthy', value: String(task.isHealthy === true) }] : [],
         termination: task.message ? { message: task.message } : undefined,
       },
     ],

@@ -1,4 +1,5 @@
 // Which apps `deploy --watch` deploys while others are broken. The tests supply the plans, and end the deployments themselves.
+
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { untilAborted } from '#support/async/promises';
 import { DevclusterError } from '#support/errors';
@@ -20,6 +21,7 @@ import {
 import { createSchedule, listAttempts, type Rollout } from '../../../../src/features/watch/internal/schedule.ts';
 import { createScheduler } from '../../../../src/features/watch/internal/scheduler.ts';
 import type { SaveState } from '../../../../src/features/watch/save-state.ts';
+import { buildRequest } from '../../../support/planned-batches.ts';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -116,13 +118,14 @@ function startWatch(project: Project, { local = {}, jobOf = '' } = {}) {
     const removals = [...stored.keys()]
       .filter((id) => !definedIds.includes(id))
       .map((id) => ({ id, change: 'remove' }));
-    const planned = {
-      definitions,
-      changes: [...changes, ...removals],
-      images: [],
-      local,
-      outdatedIds,
-    } as unknown as PlannedDeployment;
+    const all = [...changes, ...removals] as PlannedDeployment['changes'];
+    const steps = all.map((each) => ({ ...each, isForSave: outdatedIds.includes(each.id) }));
+    const request = buildRequest(definitions, {
+      steps,
+      prepare: local?.prepare,
+      facts: local?.parallel ? {} : undefined,
+    });
+    const planned = { ...request, definitions, changes: all, images: [] };
     const errors = { files: new Map(), apps: new Map(unplanned.map((id) => [id, 'invalid'])) };
     const plans = planMembers(planned, unplanned);
     const { schedule } = scheduler;

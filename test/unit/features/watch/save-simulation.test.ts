@@ -1,5 +1,6 @@
 /** @module-tag extended */
 // Interleaves saves, builds, jobs, requests and failures at random. The scheduler is real, and Marathon is a map.
+
 import { setImmediate } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { untilAborted } from '#support/async/promises';
@@ -15,6 +16,7 @@ import { planMembers } from '../../../../src/features/watch/internal/member-plan
 import { createSchedule, listAttempts, type Rollout } from '../../../../src/features/watch/internal/schedule.ts';
 import { createScheduler, type Scheduler } from '../../../../src/features/watch/internal/scheduler.ts';
 import { listSeeds } from '../../../support/deployment-steps/steps.ts';
+import { buildRequest } from '../../../support/planned-batches.ts';
 import { createPicker } from '../../../support/repository-steps.ts';
 
 const files = [['/db'], ['/api', '/mail'], ['/shop/cart', '/shop/web']];
@@ -133,14 +135,13 @@ async function planSave(world: World): Promise<void> {
       return [id, identifyInputs({ id, definition: { ...definition, labels }, runsFromFolder: true })];
     }),
   );
-  const planned = {
-    inputs,
-    definitions,
-    changes,
-    outdatedIds,
-    images: [],
-    local: { prepare },
-  } as unknown as PlannedDeployment;
+  const steps = changes.map((each) => ({
+    ...each,
+    inputs: inputs.get(each.id),
+    isForSave: outdatedIds.includes(each.id),
+  }));
+  const request = buildRequest(definitions, { steps: steps as never, prepare, facts: {} });
+  const planned = { ...request, definitions, changes, images: [] } as unknown as PlannedDeployment;
   const plans = planMembers(planned, unbuilt);
   const appErrors = new Map(unbuilt.map((id) => [id, createFailure(id)]));
   const errors = { files: new Map(), apps: appErrors };

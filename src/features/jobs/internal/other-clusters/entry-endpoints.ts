@@ -6,7 +6,8 @@ import { isInSubnet } from '#support/net/ipv4';
 import type { ClusterConfig } from '../../../../config/types.ts';
 import { offersPort, publishedTaskHost, taskHost } from '../../../../topology/task-address.ts';
 import type { ClusterPlan } from '../../../../topology/types.ts';
-import { catalogGroup, catalogLabels, hostOf, installedEntries } from '../../../catalog/installed.ts';
+import { catalogLabels, hostOf, installedEntries } from '../../../catalog/installed.ts';
+import { catalogGroup } from '../../../definitions/own-groups.ts';
 import { findAddresses } from '../../../preflight/find-addresses.ts';
 import { findDefaultPort } from './connections.ts';
 
