@@ -127,10 +127,7 @@ export async function finishDeployment(state: DeploymentState, end: DeploymentEn
   if (end.state === 'success' && verification && !verification.mayEnd)
     await waitForGoal(state, { end, stayUpMs: verification.stayUpMs });
   if (end.state === 'success') {
-    const [warnings] = await Promise.all([
-      waitForWarnings(state),
-      awaitResponse(state, excuseCrashes(state.client, state.progress.listExcusedApps())).catch(publishIgnoredError),
-    ]);
+    const [warnings] = await Promise.all([waitForWarnings(state), excuseCrashes(state)]);
     for (const warning of warnings) state.options.onWarning?.(warning);
   }
   const { deploymentId: id, version, removedEarlier } = state.result;
@@ -139,9 +136,10 @@ export async function finishDeployment(state: DeploymentState, end: DeploymentEn
   return { id, version, seconds, ...addRemovals(end, removedEarlier), ...(failedTask ? { failedTask } : {}) };
 }
 
-/** Keeps the crashes from before another app ran from making these apps `degraded`. */
-async function excuseCrashes(client: MarathonClient, ids: readonly string[]): Promise<void> {
-  await Promise.all(ids.map((id) => client.excuseCrashes(id)));
+/** Keeps the crashes from before another app ran from making the apps `degraded`. */
+async function excuseCrashes(state: DeploymentState): Promise<void> {
+  const ids = state.progress.listExcusedApps(state.options.peer?.readExcuses().isAnotherActive);
+  await awaitResponse(state, Promise.all(ids.map((id) => state.client.excuseCrashes(id)))).catch(publishIgnoredError);
 }
 
 /** The deployment has succeeded, so its timeout and Ctrl-C only end this wait. */

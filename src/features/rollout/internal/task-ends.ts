@@ -10,8 +10,11 @@ export interface EndRecorder {
   endOf: FindPastEnd;
   /** Whether a task that has ended began before another deployment's success, which may have removed the cause. */
   isExcused(taskId: string): boolean;
-  /** Lists the apps and pods that have started such a task during the deployment. */
-  listExcusedApps(): string[];
+  /**
+   * Lists the apps and pods that have started such a task during the deployment.
+   * @param isAnotherActive whether another deployment is under way, which excuses all ends so far
+   */
+  listExcusedApps(isAnotherActive?: boolean): string[];
 }
 
 /** Recorded running times are capped at this value, because a task that ran so long didn't fail to start. */
@@ -34,9 +37,10 @@ export function createEndRecorder(
       const end = ends.get(taskId);
       return end && { state: end.state, ranMs: end.ranMs, ...(isExcused(taskId) && { isExcused: true }) };
     },
-    listExcusedApps: () => [
-      ...new Set([...starts].flatMap(([id, { app }]) => (ends.has(id) && isExcused(id) ? app : []))),
-    ],
+    listExcusedApps(isAnotherActive) {
+      const excused = [...starts].filter(([id]) => ends.has(id) && (isAnotherActive || isExcused(id)));
+      return [...new Set(excused.map(([, { app }]) => app))];
+    },
     observe(event) {
       if (event.eventType !== 'status_update_event' || !isOurs(event.appId)) return;
       const { taskId, appId: app, taskStatus: state } = event;
