@@ -1,5 +1,5 @@
 // npm run bench parallel [-- RUNS]: `up` of twelve container apps in twelve files, each of which listens after two seconds,
-// with and without `parallel`, beside `docker compose up --wait` of the same containers. Both run the same health check
+// with default settings, beside `docker compose up --wait` of the same containers. Both run the same health check
 // in the container, with the same interval. It needs Docker, BusyBox, and Compose 2 or later as a plugin or in the PATH.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { loadavg, tmpdir } from 'node:os';
@@ -23,9 +23,7 @@ const check = 'busybox wget -q -O /dev/null http://127.0.0.1:8080/';
 const intervalSeconds = 1;
 const variants = [
   { title: 'docker compose up --wait', measure: measureCompose },
-  { title: 'up from no cluster, parallel', measure: measureUp, parallel: true, aim: 'at most 1.3' },
   { title: 'up from no cluster', measure: measureUp },
-  { title: 'up on a running cluster, parallel', measure: measureUp, parallel: true, isRunning: true },
   { title: 'up on a running cluster', measure: measureUp, isRunning: true },
 ];
 
@@ -95,9 +93,9 @@ async function measureCompose(folder) {
   }
 }
 
-async function measureUp(folder, { parallel, isRunning }) {
+async function measureUp(folder, { isRunning }) {
   if (isRunning) await runUp(folder, {});
-  const { seconds } = await runUp(folder, { apps: appNames.map((id) => `apps/${id}.json`), parallel });
+  const { seconds } = await runUp(folder, { apps: appNames.map((id) => `apps/${id}.json`) });
   const apps = JSON.parse((await runDevcluster(folder, 'apps', '--json')).stdout);
   if (apps.filter((app) => app.tasksHealthy === 1).length !== appNames.length)
     throw new Error(`up has ended before all apps were healthy: ${JSON.stringify(apps)}`);
@@ -118,10 +116,10 @@ function runDevcluster(folder, ...args) {
 
 function printMedians(results) {
   const composeSeconds = median(results[0].times);
-  for (const { title, times, aim = '' } of results) {
+  for (const { title, times } of results) {
     const seconds = median(times);
     const ratio = (seconds / composeSeconds).toFixed(2);
-    console.log(`${title.padEnd(34)} ${seconds.toFixed(2).padStart(6)} s  ${ratio} times Compose  ${aim}`.trimEnd());
+    console.log(`${title.padEnd(34)} ${seconds.toFixed(2).padStart(6)} s  ${ratio} times Compose`);
   }
   console.log(`load average: ${loadavg()[0].toFixed(1)}`);
 }

@@ -8,6 +8,7 @@ const names = [
   'docker',
   'isolation',
   'parallel',
+  'many-apps',
   'unchanged',
   'snapshots',
   'real',
