@@ -124,6 +124,13 @@ const marathonWrites: Record<Request, Prepare> = {
     body: { logger: name, level: 'debug' },
     hasEffect: async () => (await getText(`${urls.marathon}/logging`)).includes(name),
   }),
+  async 'PATCH /devcluster/activity?app=:id'(servers, name) {
+    const crashing = { ...idleApp(name), ...withoutPorts, cmd: 'exit 1', backoffSeconds: 3600 };
+    await servers.mesos.marathon.call('POST', '/v2/apps', crashing);
+    const readCrashes = () => getText(`${servers.urls.marathon}/devcluster/activity?app=${name}&type=crash`);
+    await until(async () => (await readCrashes()).includes(name));
+    return { id: name, hasEffect: async () => (await readCrashes()).includes('isExcused') };
+  },
   async 'DELETE /devcluster/activity?app=:id'(servers, name) {
     await create(servers, 'apps', idleApp(name));
     const url = `${servers.urls.marathon}/devcluster/activity?app=${name}`;
