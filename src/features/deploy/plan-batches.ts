@@ -4,6 +4,8 @@
 import { isIdInGroup, toAbsoluteId } from '#protocols/marathon/definition/path-id';
 import { allApps } from '../definitions/definition.ts';
 import { type Batch, orderByDependencies } from '../definitions/deployment-order.ts';
+import { listWritableMounts } from '../definitions/mounts.ts';
+import { declaredVolumes } from '../definitions/volumes.ts';
 import { listAddressWaits, listWaits, type UnorderedBatch } from './internal/batch-waits.ts';
 import type { AppStep, OrderFacts, PlannedBatch } from './types.ts';
 
@@ -31,12 +33,16 @@ export function planBatches(
 
 /**
  * Moves each batch behind the later ones whose addresses it names. The list's order stays if the batch has a job, or if
- * the other one has to wait for it, directly or not. So nothing that follows a job in the list ever precedes it.
+ * the other one has to wait for it, directly or not. So nothing that follows a job in the list ever precedes it. A batch
+ * that may be the database of a job in between stays too.
  */
 function moveBehindNamedBatches(batches: readonly UnorderedBatch[], facts: OrderFacts): readonly UnorderedBatch[] {
-  const wished = listAddressWaits(batches, facts).map((named, i) =>
-    batches[i]!.steps.some(({ jobs }) => jobs.length > 0) ? [] : named.filter((index) => index > i),
-  );
+  const hasJobs = ({ steps }: UnorderedBatch) => steps.some(({ jobs }) => jobs.length > 0);
+  const mayMove = (from: number, behind: number) =>
+    behind > from &&
+    !hasJobs(batches[from]!) &&
+    !(mayHoldData(batches[from]!) && batches.slice(from + 1, behind).some(hasJobs));
+  const wished = listAddressWaits(batches, facts).map((named, i) => named.filter((index) => mayMove(i, index)));
   if (wished.flat().length === 0) return batches;
   const required = listWaits(batches, facts).map((waits) => waits.map(({ index }) => index));
   const all = required.map((indexes, i) => [...indexes, ...wished[i]!]);
@@ -51,4 +57,11 @@ function moveBehindNamedBatches(batches: readonly UnorderedBatch[], facts: Order
   while (placed.size < batches.length)
     placed.add(needs.findIndex((needed, i) => !placed.has(i) && needed.every((index) => placed.has(index))));
   return [...placed].map((index) => batches[index]!);
+}
+
+/** Whether any app or pod of the batch has a volume of any kind that it can write to. */
+function mayHoldData({ definitions }: UnorderedBatch): boolean {
+  return allApps(definitions).some(
+    ({ definition }) => declaredVolumes(definition).length + listWritableMounts(definition).length > 0,
+  );
 }

@@ -16,7 +16,7 @@ export function isExpectedEntry(entry: TaskEntry, now: number): boolean {
   if (entry.type === 'unhealthy')
     return isDuringStop && (entry.recoveredAt !== undefined || now - Date.parse(entry.at) < maxUnhealthyMs);
   const end = classifyTaskEnd(entry.message);
-  return entry.isExcused === true || isCleanExit(end) || (isDuringStop && !end.isOutOfMemory);
+  return isCleanExit(end) || ((isDuringStop || entry.isExcused === true) && !end.isOutOfMemory);
 }
 
 /** Says why a failure was to be expected. The result is appended to a sentence, and is empty if no app was stopped. */

@@ -40,11 +40,12 @@ export function watchLateCrashes(command: Command): CrashWatch {
     add(index, ids) {
       for (const id of ids) indexes.set(id, index);
     },
-    listCrashed: () => [...crashed.keys()].filter((index) => !rechecks.has(index)),
+    listCrashed: () => [...crashed].flatMap(([index, ids]) => (ids.size > 0 && !rechecks.has(index) ? index : [])),
     recheck(index, peer) {
-      const end = checkAgain(command, [...crashed.get(index)!], peer).finally(() => {
+      const ids = [...crashed.get(index)!];
+      const end = checkAgain(command, ids, peer).finally(() => {
         rechecks.delete(index);
-        crashed.delete(index);
+        for (const id of ids) crashed.get(index)!.delete(id);
       });
       rechecks.set(index, end);
       return end.catch((error: unknown) => {

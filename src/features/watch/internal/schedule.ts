@@ -41,6 +41,8 @@ export type Rollout = Readonly<{
   id: number;
   batch: SaveBatch;
   keys: readonly string[];
+  /** The save in which its first member began to wait. Its jobs wait for the earlier batches of that one too. */
+  firstSave: number;
   /** Whether the whole file or group can be sent, because that leaves its other apps as they are. */
   isWhole: boolean;
   /** A replaced rollout is `stopping` until its job or request has ended, and its successor is `queued` meanwhile. */

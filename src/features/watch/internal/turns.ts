@@ -75,7 +75,8 @@ function queueReadyAttempts(
 function queueRollout(schedule: Schedule, members: readonly Attempt[], save: number, isWhole: boolean): Schedule {
   const { rollouts, nextRolloutId: id } = schedule;
   const keys = members.map(({ plan }) => plan.key);
-  const rollout: Rollout = { id, batch: members[0]!.plan.batch, keys, isWhole, phase: 'queued' };
+  const firstSave = Math.min(...members.map((member) => member.save));
+  const rollout: Rollout = { id, batch: members[0]!.plan.batch, keys, firstSave, isWhole, phase: 'queued' };
   const started = members.map((member) => withPhase({ ...member, save }, { phase: 'running' }));
   return { ...withAttempts(schedule, started), rollouts: [...rollouts, rollout], nextRolloutId: id + 1 };
 }
@@ -135,9 +136,9 @@ function findStage(schedule: Schedule, { plan, phase }: Attempt): Stage {
 }
 
 /** Whether the due jobs of a rollout may run, since no earlier batch of its save is under way. */
-export function mayRunJobs(schedule: Schedule, { keys }: Rollout): boolean {
-  const isAlone = ({ plan, save }: Attempt) =>
-    listPredecessors(schedule, listJobWaits(plan.batch.index), save).length === 0;
+export function mayRunJobs(schedule: Schedule, { keys, firstSave }: Rollout): boolean {
+  const isAlone = ({ plan }: Attempt) =>
+    listPredecessors(schedule, listJobWaits(plan.batch.index), firstSave).length === 0;
   return listAttempts(schedule, keys).every(isAlone);
 }
 

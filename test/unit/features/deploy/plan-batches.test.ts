@@ -80,6 +80,27 @@ it.each<[string, Project, string[]]>([
     ['/web', '/front: /web up'],
   ],
   [
+    'moves a caller past a job of another app',
+    { files: ['/api', '/web', '/users'], jobs: ['/web'], names: { '/api': ['/users'] } },
+    ['/web', '/users: /web prepared', '/api: /web prepared: /users up'],
+  ],
+  [
+    'moves no app with data past a job',
+    {
+      files: [
+        {
+          id: '/db',
+          container: { type: 'DOCKER', volumes: [{ containerPath: '/rows', hostPath: '/srv/rows', mode: 'RW' }] },
+        },
+        '/web',
+        '/metrics',
+      ],
+      jobs: ['/web'],
+      names: { '/db': ['/metrics'] },
+    },
+    ['/db', '/web', '/metrics: /web prepared'],
+  ],
+  [
     'lets a job wait for a new volume, which would make it due',
     { files: [withVolume('/db'), '/web'], jobs: ['/web'] },
     ['/db', '/web: /db up'],

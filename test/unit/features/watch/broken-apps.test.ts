@@ -20,6 +20,7 @@ import {
 } from '../../../../src/features/watch/internal/rollout-reports.ts';
 import { createSchedule, listAttempts, type Rollout } from '../../../../src/features/watch/internal/schedule.ts';
 import { createScheduler } from '../../../../src/features/watch/internal/scheduler.ts';
+import { mayRunJobs } from '../../../../src/features/watch/internal/turns.ts';
 import type { SaveState } from '../../../../src/features/watch/save-state.ts';
 import { buildRequest } from '../../../support/planned-batches.ts';
 
@@ -165,6 +166,7 @@ function startWatch(project: Project, { local = {}, jobOf = '' } = {}) {
     reportedChanges,
     stored,
     readState: () => shownState,
+    mayRunJobs: (id: string) => mayRunJobs(scheduler.schedule, deployments.get(id)!.rollout),
   };
 }
 
@@ -450,5 +452,32 @@ describe('an app that has left its group', () => {
     await succeed('/shop/old');
     expect(await save(file, define('api'))).toEqual([keptNote]);
     expect(await recover('/shop/api')).toContain('remove /shop/old');
+  });
+});
+
+describe('apps that start together', () => {
+  const local = { parallel: true, prepare: [{ app: '/web', run: 'migrate' }] };
+
+  it('keeps a later file back while a job may be due, and that job until the earlier files run', async () => {
+    const project = { db: app('db'), web: app('web'), worker: app('worker') };
+    const { save, succeed, mayRunJobs } = startWatch(project, { local, jobOf: '/web' });
+    expect(await save([])).toEqual(['send /db', 'send /web']);
+    expect(mayRunJobs('/web')).toBe(false);
+    await succeed('/db');
+    expect(mayRunJobs('/web')).toBe(true);
+  });
+
+  it("starts a later file once the job's app is sent", async () => {
+    const { save } = startWatch({ web: app('web'), worker: app('worker') }, { local });
+    expect(await save([])).toEqual(['send /web', 'send /worker']);
+  });
+
+  it('keeps a job behind a slow earlier app, also if its own app has waited for a later save', async () => {
+    const project = { cache: app('cache'), db: app('db'), web: app('web', { dependencies: ['/cache'] }) };
+    const { save, succeed, mayRunJobs } = startWatch(project, { local });
+    await save([]);
+    await save(['cache/run']);
+    expect(await succeed('/cache')).toContain('send /web');
+    expect(mayRunJobs('/web')).toBe(false);
   });
 });

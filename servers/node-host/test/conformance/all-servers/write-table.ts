@@ -128,7 +128,7 @@ const marathonWrites: Record<Request, Prepare> = {
     const crashing = { ...idleApp(name), ...withoutPorts, cmd: 'exit 1', backoffSeconds: 3600 };
     await servers.mesos.marathon.call('POST', '/v2/apps', crashing);
     const readCrashes = () => getText(`${servers.urls.marathon}/devcluster/activity?app=${name}&type=crash`);
-    await until(async () => (await readCrashes()).includes(name));
+    await until(readCrashes, (text) => text.includes(name));
     return { id: name, hasEffect: async () => (await readCrashes()).includes('isExcused') };
   },
   async 'DELETE /devcluster/activity?app=:id'(servers, name) {
