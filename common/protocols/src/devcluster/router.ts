@@ -64,8 +64,10 @@ export const routerFiles = {
 /** The router's container has this name in its hosts file, for the address that Docker's `host-gateway` stands for. */
 export const hostGatewayName = 'host-gateway.devcluster';
 
-/** The router prints this as a line of JSON on stderr, once its rules are in force or it has given up. */
+/** The router prints this as a line of JSON on stderr whenever settings have come into force, and when it gives up. */
 export interface RouterStatus {
+  /** The settings that the router has just written to its file. The router of an earlier release leaves them out. */
+  settings?: RouterSettings;
   /** Why the list can't be enforced, as a clause. */
   problem?: string;
 }

@@ -1,7 +1,12 @@
 // The router of an isolated cluster, as a program of its own. When it ends, so does its container's network, and nothing
 // leaves the cluster.
 import { writeSync } from 'node:fs';
-import type { RouterProgramSpec, RouterSettings, RouterStatus } from '#protocols/devcluster/router';
+import {
+  type RouterProgramSpec,
+  type RouterSettings,
+  type RouterStatus,
+  selectRouterSettings,
+} from '#protocols/devcluster/router';
 import { createScope } from '#support/async/scope';
 import { messageOf } from '#support/errors';
 import { createLogger } from '#support/logging/logger';
@@ -39,11 +44,11 @@ async function runRouter(args: readonly string[]): Promise<void> {
   const reportSettings = (settings: RouterSettings) => {
     if (settingsFolder) writeSettingsInForce(settingsFolder, settings);
     log.info('the list is in force', { entries: settings.allowed.length });
+    printStatus({ settings: selectRouterSettings(settings) });
   };
   // A command may send its request as soon as it has seen the report.
   const requests = settingsFolder ? watchRequests(settingsFolder) : [];
   reportSettings(first);
-  printStatus({});
   for await (const settings of requests) {
     await router.applySettings(settings);
     reportSettings(settings);

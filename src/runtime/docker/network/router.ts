@@ -26,12 +26,11 @@ import {
 } from '../container-specs.ts';
 import { busyEngineMs } from '../engine/engine.ts';
 import { ignoreStatuses } from '../engine/errors.ts';
-import { createLineReader } from '../engine/log-stream.ts';
 import { imagePaths } from '../images/embedded-image.ts';
 import { containerState } from '../inspect.ts';
 import { type InspectedContainer, inspectContainer } from '../inspect-container.ts';
 import { startContainer, stopForGood } from '../lifecycle.ts';
-import { fetchFirstSettings, fetchSettingsInForce, sendSettings } from './router-settings.ts';
+import { fetchFirstSettings, fetchLastStatus, fetchSettingsInForce, sendSettings } from './router-settings.ts';
 
 /** The capability and the kernel's settings only reach the router's own network namespace. */
 export function routerContainer(context: NamedContext, router: RouterSpec): ContainerSpec {
@@ -108,10 +107,9 @@ async function inspectOwnRouter(docker: Docker, spec: ContainerSpec): Promise<In
 async function waitForStatus(docker: Docker, name: string, since: number): Promise<RouterStatus> {
   const notReported = new Error('the router has not reported yet');
   const readStatus = async () => {
-    const output = await docker.getContainer(name).logs({ stdout: false, stderr: true, timestamps: true, since });
-    const line = createLineReader()(output).findLast(({ text }) => text.startsWith('{'));
-    if (!line) throw notReported;
-    return JSON.parse(line.text) as RouterStatus;
+    const status = await fetchLastStatus(docker, name, { since });
+    if (!status) throw notReported;
+    return status;
   };
   const retryable = (error: unknown) => error === notReported;
   return retry(readStatus, { delayMs: 10, maxDelayMs: 20, timeoutMs: busyEngineMs, retryable }).catch((error) => {

@@ -45,7 +45,7 @@ export interface RoutedNetwork {
   run(place: 'task' | 'machine', ...command: string[]): Promise<string>;
   /** Tries connections from the task. */
   connect(...ways: string[]): Promise<Record<string, string | undefined>>;
-  /** Resolves once the router has confirmed this list. */
+  /** Resolves once the router has confirmed this list, both in its file and in its status. */
   changeList(allowed: readonly string[]): Promise<void>;
   /** Kills the router's program, and starts it again with its first settings. */
   restartRouter(): Promise<void>;
@@ -140,17 +140,18 @@ export async function startRoutedNetwork(
     child.stdout.on('data', (chunk) => {
       log += chunk;
     });
-    const [statusLine] = await once(createInterface({ input: child.stderr }), 'line');
-    return { child, kill, status: JSON.parse(statusLine) };
+    const stderr = createInterface({ input: child.stderr });
+    const [statusLine] = await once(stderr, 'line');
+    return { child, kill, stderr, status: JSON.parse(statusLine) };
   };
   let program = await startProgram();
   return {
     status: program.status,
     async changeList(next) {
       writeFileSync(join(folder, routerFiles.requested), JSON.stringify({ ...spec, allowed: next }));
-      await expect
-        .poll(() => JSON.parse(readFileSync(join(folder, routerFiles.inForce), 'utf8')).allowed)
-        .toEqual(next);
+      const [statusLine] = await once(program.stderr, 'line');
+      const settings = JSON.parse(readFileSync(join(folder, routerFiles.inForce), 'utf8'));
+      expect([settings.allowed, JSON.parse(statusLine)]).toEqual([next, { settings }]);
     },
     async restartRouter() {
       program.kill();

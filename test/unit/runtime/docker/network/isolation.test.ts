@@ -159,10 +159,10 @@ describe("the router's container", () => {
     let reads = 0;
     const containers = new Map<
       string,
-      { Labels: object; Env: string[]; Status: string; settings?: object | undefined }
+      { Labels: object; Env: string[]; Status: string; settings?: object | undefined; printed?: string | undefined }
     >();
     const events: string[] = [];
-    const line = Buffer.from(`2027-01-01T00:00:00.000000000Z ${JSON.stringify(status)}\n`);
+    const copiedFrom: string[] = [];
     const getContainer = (name: string) => ({
       async inspect() {
         const { Labels, Env, Status } = containers.get(name) ?? (await failWith(404));
@@ -178,6 +178,7 @@ describe("the router's container", () => {
         containers.get(name)!.Status = 'running';
       },
       async getArchive() {
+        copiedFrom.push(name);
         const content = Buffer.from(JSON.stringify(containers.get(name)?.settings ?? (await failWith(404))));
         return Readable.from([await packToBuffer([{ path: 'file', content, mode: 0o644 }])]);
       },
@@ -185,9 +186,15 @@ describe("the router's container", () => {
         const container = containers.get(name)!;
         if (!container.settings) return failWith(404);
         container.settings = selectRouterSettings(JSON.parse(String(await readFirstFile(Readable.from([archive])))));
+        container.printed &&= JSON.stringify({ settings: container.settings });
       },
       remove: async () => containers.delete(name) && events.push(`remove ${name}`),
-      logs: async () => Buffer.concat(reads++ < emptyReads ? [] : [Buffer.of(2, 0, 0, 0, 0, 0, 0, line.length), line]),
+      async logs() {
+        const text = containers.get(name)?.printed ?? JSON.stringify(status);
+        const line = Buffer.from(`2027-01-01T00:00:00.000000000Z ${text}\n`);
+        const header = Buffer.of(2, 0, 0, 0, 0, 0, line.length >> 8, line.length);
+        return Buffer.concat(reads++ < emptyReads ? [] : [header, line]);
+      },
     });
     const docker = {
       getContainer,
@@ -207,7 +214,7 @@ describe("the router's container", () => {
     const engine = { with: (work: (client: unknown) => unknown) => work(docker), machine: async () => ({}) };
     const state = createRuntimeState(engine as unknown as DockerEngine, statePaths({ XDG_STATE_HOME: '/nowhere' }));
     state.image = Promise.resolve('image');
-    return { state, containers, events, docker: docker as unknown as Docker };
+    return { state, containers, events, copiedFrom, docker: docker as unknown as Docker };
   }
 
   const router = 'devcluster-test-router';
@@ -249,8 +256,10 @@ describe("the router's container", () => {
     const engine = createContainerEngine({});
     await ensureRouter(engine.state, plan);
     const container = Object.assign(engine.containers.get(router)!, { Status: status });
-    if (version === 'current') container.settings = selectRouterSettings(plan.router!);
-    else Object.assign(container.Labels, { [labels.configHash]: 'other' });
+    if (version === 'current') {
+      container.settings = selectRouterSettings(plan.router!);
+      container.printed = JSON.stringify({ settings: container.settings });
+    } else Object.assign(container.Labels, { [labels.configHash]: 'other' });
     engine.events.length = 0;
     return engine;
   }
@@ -287,6 +296,28 @@ describe("the router's container", () => {
     await ensureRouter(state, otherPlan);
     expect(events).toEqual(expected);
     expect(await fetchListInForce(docker, otherPlan.router!)).toEqual(['db']);
+  });
+
+  it('reports each of its lists without a copy of its file while it runs', async () => {
+    const { state, docker, copiedFrom } = await createEngineWithRouter('running', 'current');
+    await ensureRouter(state, plan);
+    expect(await fetchListInForce(docker, plan.router!)).toEqual(['db']);
+    await updateExistingRouter(state, otherPlan);
+    expect(await fetchListInForce(docker, plan.router!)).toEqual(['api']);
+    expect(copiedFrom).toEqual([]);
+  });
+
+  it.each([
+    ['it has ended before printing that list', 'exited', undefined],
+    ['its status has no settings', 'running', '{}'],
+    ['the start of its status is cut off', 'running', '{"name":"node-1"}],"masters":[]}}'],
+    ['its log has no status any more', 'running', ''],
+  ])('reports the list in its file if %s', async (_, status, printed) => {
+    const { docker, containers } = await createEngineWithRouter(status, 'current');
+    const container = containers.get(router)!;
+    container.settings = selectRouterSettings(otherPlan.router!);
+    container.printed = printed ?? container.printed;
+    expect(await fetchListInForce(docker, plan.router!)).toEqual(['api']);
   });
 
   it("refuses commands while its list isn't the recorded one", async () => {
