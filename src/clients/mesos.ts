@@ -1,4 +1,5 @@
 import { Readable } from 'node:stream';
+import { fileChangesPath, type KnownFile } from '#protocols/mesos/file-changes';
 import { maxReadBytes, rawRead } from '#protocols/mesos/files';
 import { useFixedMasters } from '#protocols/mesos/masters';
 import { encodeRecord } from '#protocols/mesos/recordio';
@@ -82,6 +83,11 @@ export interface MesosClient {
   read(sandbox: Sandbox, file: string, offset: number, length?: number): Promise<{ offset: number; data: string }>;
   /** Like `read`, but up to 1 MiB as bytes; undefined if the agent only returns text. @internal */
   readRaw(sandbox: Sandbox, file: string, offset: number, length: number): Promise<RawPage | undefined>;
+  /**
+   * Waits until one of an agent's files has another size, or for a few seconds.
+   * @returns the paths of those that have; undefined if the agent lacks the route @internal
+   */
+  waitForChanges(agentUrl: string, files: readonly KnownFile[], signal: AbortSignal): Promise<string[] | undefined>;
   /** When a file in the sandbox was last changed, in milliseconds since 1970; undefined if it doesn't exist. */
   modifiedAt(sandbox: Sandbox, file: string): Promise<number | undefined>;
   /** Streams a task's standard input to its agent. It resolves early if the task has ended. @internal */
@@ -204,6 +210,7 @@ export function createMesosClient(
       const entry = files.find(({ path }) => path === `${directory}/${file}`);
       return entry && entry.mtime * 1000;
     },
+    waitForChanges: (...args) => waitForChanges(endpoint, ...args),
     sendInput: (...args) => sendInput(endpoint, ...args),
     subscribe: (options) => subscribe(endpoint, options),
     ...createFileReaders(endpoint),
@@ -212,6 +219,20 @@ export function createMesosClient(
 
 function requestAgent(endpoint: ServiceEndpoint, url: string, path: string, call?: HttpCall): Promise<HttpReply> {
   return requestAnyInstance(`The agent at ${new URL(url).host}`, { ...endpoint, urls: [url] }, path, call);
+}
+
+async function waitForChanges(
+  endpoint: ServiceEndpoint,
+  agentUrl: string,
+  files: readonly KnownFile[],
+  signal: AbortSignal,
+): Promise<string[] | undefined> {
+  const headers = { 'Content-Type': 'application/json' };
+  const call = { method: 'POST', headers, body: JSON.stringify({ files }), signal };
+  const reply = await requestAgent(endpoint, agentUrl, fileChangesPath, call);
+  if (reply.status === 404) return undefined;
+  if (reply.status !== 200) throw mesosError('the agent answered', reply);
+  return JSON.parse(reply.body.toString('utf8')) as string[];
 }
 
 async function sendInput(

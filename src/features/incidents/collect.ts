@@ -5,6 +5,7 @@
 import { incidentWindowMs } from '#protocols/devcluster/failed-requests';
 import type { MarathonReader } from '#protocols/marathon/reader';
 import { definitionOf, isPodStatus, type Workload } from '#protocols/marathon/workload';
+import type { MemoryExcess } from '#protocols/mesos/task-inspection';
 import { withDeadline } from '#support/async/deadline';
 import { maskSecrets } from '#support/secrets/mask';
 import { compareText } from '#support/values/compare';
@@ -35,6 +36,8 @@ export interface IncidentQuery {
   needsInspection?: (incident: Incident) => boolean;
   /** How long the inspections may take. The default is 1.5 s. */
   inspectionTimeoutMs?: number;
+  /** Takes the place of a new measurement by the agents. */
+  sampleMemory?: () => Promise<readonly MemoryExcess[]> | undefined;
 }
 
 /** Only this many tasks' output is read to find out who has looked a name up. */
@@ -52,7 +55,7 @@ export async function collectIncidents(sources: IncidentSources, query: Incident
     gather(evidence, 'the failed look-ups', async () =>
       (await evidence.dns?.failedLookups(undefined))?.filter(isRecent),
     ),
-    gather(evidence, 'the use of memory', () => evidence.monitors?.memoryExcesses()),
+    gather(evidence, 'the use of memory', query.sampleMemory ?? (() => evidence.monitors?.memoryExcesses())),
     evidence.refusedConnections?.().then((all) => all.filter(isRecent)),
   ]);
   if (recorded && [recorded, requests, lookups, excesses, connections].every(({ length }) => length === 0)) return [];

@@ -50,6 +50,8 @@ export interface FollowedIncidents {
 
 /** A target is asked less often, since each collection reads all of its apps. */
 const intervalMs = { cluster: 1500, target: 10_000 };
+/** An agent scans all processes to measure memory, and an excess lasts, so it is looked for less often. */
+const memoryIntervalMs = 4000;
 /** An incident's line only waits for a quick inspection. A slow one is repeated beside the collections. */
 const inspectionTimeoutsMs = { first: 1000, later: 15_000 };
 
@@ -65,7 +67,8 @@ export async function followIncidents(destination: Destination, options: Followe
   };
   const needsInspection = (incident: Incident) => !isOld(incident) && tracker.isNew(incident) && !isExcused(incident);
   const explainer = createExplainer(destination, { ...options, isSelected });
-  const query = { isSelected, needsInspection, inspectionTimeoutMs: inspectionTimeoutsMs.first, signal };
+  const sampleMemory = createMemorySampler(destination, signal);
+  const query = { isSelected, needsInspection, inspectionTimeoutMs: inspectionTimeoutsMs.first, sampleMemory, signal };
   const report = (incident: Incident) => {
     // A deployment may have begun during the collection.
     const isDeselected = hasKnownApp(incident) && !isSelected(incident.app);
@@ -82,6 +85,19 @@ export async function followIncidents(destination: Destination, options: Followe
     if (!signal.aborted) void explainer.retry();
     await sleep(destination.cluster ? intervalMs.cluster : intervalMs.target, signal).catch(() => {});
   }
+}
+
+function createMemorySampler(destination: Destination, signal: AbortSignal): Required<IncidentQuery>['sampleMemory'] {
+  const { monitors, close } = createDestinationEvidence(destination);
+  signal.addEventListener('abort', () => close?.());
+  let latest: ReturnType<Required<IncidentQuery>['sampleMemory']>;
+  let dueAt = 0;
+  return () => {
+    if (performance.now() < dueAt) return latest;
+    dueAt = performance.now() + memoryIntervalMs;
+    latest = monitors?.memoryExcesses();
+    return latest;
+  };
 }
 
 /** The signal ends an inspection that is under way. */

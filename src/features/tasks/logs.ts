@@ -5,6 +5,7 @@ import { isUnreachable } from '../../clients/http.ts';
 import type { MasterState, MesosClient, Sandbox, TaskState } from '../../clients/mesos.ts';
 import type { FoundTask } from './app-tasks.ts';
 import { lastCheckFailure, lastLines, type TaskLines } from './files.ts';
+import { createOutputWaiter } from './internal/output-waiter.ts';
 import {
   createStreamReader,
   type OnLines,
@@ -30,6 +31,8 @@ export interface TaskLogOptions {
   showsUnfinished?: boolean | undefined;
   /** Whether to leave out the routine lines of upstream executors. `tail` then counts only the other lines. */
   hidesRoutineLines?: boolean | undefined;
+  /** Whether the agents are embedded ones, which can be asked to wait for new output. */
+  hasEmbeddedAgents?: boolean | undefined;
   streams: readonly ('stdout' | 'stderr')[];
   signal: AbortSignal;
   /** The tasks to follow; called again while following, so that new ones are included. */
@@ -104,11 +107,16 @@ export async function readTaskLogs(mesos: MesosClient, options: TaskLogOptions, 
     if (!options.follow) await readToEnd(reader);
     else if (!reader.isComplete) await readSome(reader, maxReadBytes);
     else while ((await readSome(reader)) && !options.signal.aborted);
-  if (options.follow) await follow(readers, refreshTasks, options.signal);
+  if (options.follow) await follow(mesos, readers, refreshTasks, options);
 }
 
 /** Each file is read at its own pace, so that neither a fast writer nor an agent that hangs delays the others. */
-async function follow(readers: Set<StreamReader>, refreshTasks: () => Promise<void>, signal: AbortSignal) {
+async function follow(
+  mesos: MesosClient,
+  readers: Set<StreamReader>,
+  refreshTasks: () => Promise<void>,
+  { signal, hasEmbeddedAgents }: TaskLogOptions,
+) {
   const activeReads = new Map<StreamReader, Promise<unknown>>();
   const quietPolls = new WeakMap<StreamReader, number>();
   const catchUp = async (reader: StreamReader) => {
@@ -120,8 +128,14 @@ async function follow(readers: Set<StreamReader>, refreshTasks: () => Promise<vo
     if (polls >= finalPolls[hasMore === undefined ? 'failed' : 'empty']) readers.delete(reader);
     activeReads.delete(reader);
   };
+  const isInactive = (reader: StreamReader) => readers.has(reader) && !activeReads.has(reader);
+  const startRead = (reader: StreamReader) => {
+    if (isInactive(reader)) activeReads.set(reader, catchUp(reader));
+  };
+  const waiter = hasEmbeddedAgents ? createOutputWaiter(mesos, startRead, signal) : undefined;
   while (!signal.aborted) {
-    for (const reader of readers) if (!activeReads.has(reader)) activeReads.set(reader, catchUp(reader));
+    const inactive = [...readers].filter(isInactive);
+    for (const reader of waiter?.waitForIdle(inactive) ?? inactive) startRead(reader);
     await sleep(pollMs, signal)
       .then(refreshTasks)
       .catch(() => {});

@@ -5,9 +5,11 @@ import { isTerminal, type TaskState } from '#protocols/mesos/types';
 import { retry } from '#support/async/retry';
 import { fallBackTo } from '#support/ignored-errors';
 import { systemClock } from '#support/time/clock';
+import { runsUpstream } from '../../../topology/services.ts';
+import { followChanges } from '../../app-state/observe.ts';
 import type { OperationContext } from '../../context.ts';
 import type { Destination } from '../../targets/destination.ts';
-import { createTaskFinder, isTaskOf } from '../../tasks/app-tasks.ts';
+import { createTaskFinder, type FoundTask, isTaskOf } from '../../tasks/app-tasks.ts';
 import { readTaskLogs } from '../../tasks/logs.ts';
 import { createNewTaskNamer } from '../../tasks/name-new-tasks.ts';
 import type { OutputPrinter } from '../front.ts';
@@ -23,6 +25,10 @@ export interface WatchedOutput {
 
 /** How many lines of earlier output to show. */
 const earlierLines = 10;
+/** Mesos may learn of a change later than Marathon. This time also spans the pause before a broken stream is reopened. */
+const afterEventMs = 3000;
+/** A stream may stall without breaking, so the tasks are also listed at this interval. */
+const maxListAgeMs = 10_000;
 
 /** Prints the tasks' output until the context's signal aborts. */
 export async function followOutput(
@@ -33,7 +39,10 @@ export async function followOutput(
 ): Promise<void> {
   const mesos = await destination.mesos().catch(fallBackTo(undefined));
   if (!mesos) return progress.warn(`${destination.name} doesn't say where its Mesos is, so no output is shown`);
-  const findAllTasks = createTaskFinder(destination.marathon, mesos, ['/'], { finished: false });
+  const { marathon, cluster } = destination;
+  const finder = createTaskFinder(marathon, mesos, ['/'], { finished: false });
+  // A target's events aren't read, since most of them are about other people's apps.
+  const findAllTasks = cluster ? reuseUntilEvent(finder, marathon, signal) : finder;
   const preexistingTasks = new Set((await findAllTasks().catch(fallBackTo([]))).map(({ id }) => id));
   let liveTasks = new Set<string>();
   const tasks = async () => {
@@ -43,9 +52,10 @@ export async function followOutput(
   };
   const tail = (id: string) => (preexistingTasks.has(id) ? earlierLines : undefined);
   const isFollowed = (id: string) => [...watch.followedApps].some((group) => isIdInGroup(id, group));
-  const onNewTasks = names && createNewTaskNamer(destination.marathon, names, isFollowed);
+  const onNewTasks = names && createNewTaskNamer(marathon, names, isFollowed);
   const streams = ['stdout', 'stderr'] as const;
-  const options = { follow: true, streams, signal, tasks, tail, onNewTasks, hidesRoutineLines };
+  const hasEmbeddedAgents = cluster && !runsUpstream(cluster.plan, 'mesos-agent');
+  const options = { follow: true, streams, signal, tasks, tail, onNewTasks, hidesRoutineLines, hasEmbeddedAgents };
   const print: typeof printLines = (lines) => printLines(lines).then(() => void watch.shownTasks.add(lines.taskId));
   const reportRepeat = (taskId: string, count: number) => {
     if (!signal.aborted) printRepeats?.(taskId, count).catch(() => {});
@@ -55,4 +65,21 @@ export async function followOutput(
   // Only the first round of reading can fail.
   await retry(() => readTaskLogs(mesos, options, watch.repeatFilter?.print ?? print), { signal }).catch(() => {});
   watch.repeatFilter?.reset();
+}
+
+/** Returns a finder that repeats its last result while Marathon's events show that no task has started or ended. */
+function reuseUntilEvent(
+  findTasks: () => Promise<FoundTask[]>,
+  marathon: Destination['marathon'],
+  signal: AbortSignal,
+): () => Promise<FoundTask[]> {
+  let changedAt = performance.now();
+  let latest: { tasks: FoundTask[]; requestedAt: number } | undefined;
+  void followChanges(marathon, () => (changedAt = performance.now()), signal);
+  return async () => {
+    const now = performance.now();
+    if (!latest || latest.requestedAt < Math.max(changedAt + afterEventMs, now - maxListAgeMs))
+      latest = { tasks: await findTasks(), requestedAt: now };
+    return latest.tasks;
+  };
 }

@@ -53,6 +53,8 @@ export interface SandboxFiles {
     length: number | undefined,
     maxBytes?: number,
   ): Promise<Page & { size: number }>;
+  /** Returns a file's size, without opening it. */
+  measure(path: string): Promise<number>;
   /** Opens a file for download. The caller closes it. */
   open(path: string): Promise<OpenFile>;
 }
@@ -146,6 +148,7 @@ export function createSandboxFiles(
     browse: (path) => withFileThread(async () => listFolder(await resolve(path), path)),
     read: (path, offset, length, maxBytes = maxReadBytes) =>
       withFileThread(() => read(path, offset, Math.min(length ?? maxBytes, maxBytes))),
+    measure: (path) => withFileThread(async () => (await lstat((await resolve(path)).realPath).catch(notFound)).size),
     async open(path) {
       const { file, realPath, size } = await withFileThread(() => open(path, 'download'));
       const start = getFirstKeptOffset(realPath, size);

@@ -25,6 +25,7 @@ import { createVolumeStore } from '../trash/own-volumes.ts';
 import { trashRoutes } from '../trash/routes.ts';
 import { volumeRoutes } from '../trash/volume-routes.ts';
 import { type ContainerView, listContainerViews } from './container-views.ts';
+import { fileChangesRoute } from './file-changes.ts';
 import { createSandboxFiles, decodePage, FilesError, formatFileMode, type SandboxFiles } from './files.ts';
 import { gracefulStopRoutes } from './graceful-stops.ts';
 import { openJobInput } from './job-input.ts';
@@ -108,6 +109,7 @@ export function createAgentHttp(agent: Agent): HttpServer {
       })),
       libprocessSwitchesRoute,
       ...fileRoutes(files),
+      fileChangesRoute(files),
       lastLineRoute(agent, files),
       ...inspectionRoutes(agent, files),
       ...endedSandboxRoutes(agent, afterRecovery),

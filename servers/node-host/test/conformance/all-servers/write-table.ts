@@ -310,6 +310,10 @@ export const writesTestedElsewhere: Table<[file: string, test: string]> = {
       'servers/mesos/test/unit/agent/trash/trash.test.ts',
       'nothing is evicted between PUT and DELETE /pause',
     ],
+    'POST /devcluster/file-changes': [
+      'servers/mesos/test/conformance/agent/file-changes.test.ts',
+      'responds when a file grows, and names only that file',
+    ],
     'PUT /devcluster/graceful-stops/:id': [
       'servers/mesos/test/conformance/agent/graceful-stops.test.ts',
       'outlasts the requests of other commands',
