@@ -53,6 +53,8 @@ export interface LoadOptions extends ReadOptions {
   objects?: readonly Definitions[];
   /** Narrows the files to some apps, and what they need. Only those are checked and built. */
   selection?: SelectionOptions | undefined;
+  /** Is awaited before the images are built, once the commands of `before` have run and the definitions are accepted. */
+  onAccepted?: ((templates: Definitions[]) => Promise<void>) | undefined;
 }
 
 /** What the planner compares with what runs. */
@@ -94,7 +96,7 @@ export async function loadDefinitions(context: OperationContext, given: LoadOpti
     const imageSet = createImageSet(masked, { ...imageOptions, attempt }, local);
     const templates = files.map(checkShape);
     const loaded = await withPreparedBuilds(imageSet, [...templates, ...objects], () =>
-      renderAndBuild(imageSet, files, options),
+      renderAndBuild(imageSet, { files, templates }, options),
     );
     return { ...loaded, outlines, templates };
   });
@@ -169,7 +171,7 @@ async function checkFiles(
 
 async function renderAndBuild(
   imageSet: ImageSet,
-  files: readonly DefinitionFile[],
+  { files, templates }: { files: readonly DefinitionFile[]; templates: Definitions[] },
   options: LoadOptions,
 ): Promise<Omit<LoadedDefinitions, 'templates'>> {
   const { isolation } = options;
@@ -185,6 +187,7 @@ async function renderAndBuild(
   // A file may have named an image before its rendering failed.
   if (isolation?.files.size)
     imageSet.images = imageSet.images.filter(({ name }) => JSON.stringify(definitions).includes(name));
+  await options.onAccepted?.(templates);
   await buildImages(imageSet);
   if (isolation) failAppsWithoutImage(isolation, definitions, imageSet);
   const images = imageSet.images.filter(({ name }) => !imageSet.errors.has(name));

@@ -41,6 +41,8 @@ export interface ProjectOptions extends Pick<ReadOptions, 'runCommand'> {
   configFile?: string | undefined;
   /** Narrows the apps to some of them, and what those need. */
   selection?: SelectionRequest | undefined;
+  /** Is called when the apps and the catalog entries are accepted, and only the images remain to be built. */
+  onAccepted?: ((project: Pick<Project, 'findNeeds'>) => void) | undefined;
 }
 
 /**
@@ -50,7 +52,7 @@ export interface ProjectOptions extends Pick<ReadOptions, 'runCommand'> {
 export async function loadProject(
   context: OperationContext,
   config: ClusterConfig,
-  { apps, configFile, selection, build = 'missing', ...options }: ProjectOptions,
+  { apps, configFile, selection, build = 'missing', onAccepted, ...options }: ProjectOptions,
 ): Promise<Project> {
   const cluster = { ...configuredValues(config), ...placeholderEndpoints };
   const local = { ...toLocalSettings(config, configFile), usage: new Map() };
@@ -60,6 +62,8 @@ export async function loadProject(
     // `loadDefinitions` rejects the objects' images if there are no containers.
     return items.length > 0 ? [loadDefinitionObjects(warn, items, true, patch)] : [];
   };
+  const findNeedsOf = (templates: readonly Definitions[]) =>
+    findNeeds(context, config, [...templates, ...loadObjects(objects, cluster)]);
   const loaded = await loadDefinitions(context, {
     ...options,
     config,
@@ -72,8 +76,11 @@ export async function loadProject(
     local: apps.length > 0 ? local : undefined,
     image: { build },
     selection: selection && { ...selection, network: config.network },
+    async onAccepted(templates) {
+      await checkEntries(context, config.catalog);
+      onAccepted?.({ findNeeds: () => findNeedsOf(templates) });
+    },
   });
-  await checkEntries(context, config.catalog);
   return {
     settings: { ...local, catalog: config.catalog },
     async fillIn(values) {
@@ -86,7 +93,7 @@ export async function loadProject(
         : [...files, ...render(objects)];
       return { ...loaded, definitions };
     },
-    findNeeds: () => findNeeds(context, config, [...loaded.templates, ...loadObjects(objects, cluster)]),
+    findNeeds: () => findNeedsOf(loaded.templates),
   };
 }
 

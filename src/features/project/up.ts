@@ -6,17 +6,13 @@
 import { dirname } from 'node:path';
 import { appComponents, componentTable } from '#protocols/devcluster/components';
 import { isIdInGroup } from '#protocols/marathon/definition/path-id';
-import { DevclusterError } from '#support/errors';
 import { publishIgnoredError } from '#support/ignored-errors';
 import { trace } from '#support/logging/trace';
 import { nameSettings } from '#support/wording';
 import { createSharedTimeout, withSharedTimeout } from '../../clients/timeout.ts';
-import { type ClusterContext, createClusterContext } from '../../cluster/context.ts';
-import { chooseRuntimeAndEngine, wouldTunnel } from '../../cluster/up/choose-runtime.ts';
-import { findRemoteEngineError } from '../../cluster/up/remote-engine.ts';
+import { createClusterContext } from '../../cluster/context.ts';
 import { describeUndo, undoUp } from '../../cluster/up/undo.ts';
-import { type UpOptions, type UpResult, up } from '../../cluster/up.ts';
-import { resolveEngine } from '../../config/defaults.ts';
+import type { UpResult } from '../../cluster/up.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import type { ClusterConfig } from '../../config/types.ts';
 import { componentsIn } from '../../topology/services.ts';
@@ -30,13 +26,13 @@ import { finishInterruptedCommand } from '../recovery/interrupted.ts';
 import { retryWhenUnlocked } from '../rollout/retry-when-unlocked.ts';
 import { type Deployed, type DeployOptions, runDeployment } from '../rollout/run-deployment.ts';
 import { createClusterDestination, type Destination } from '../targets/destination.ts';
+import { type LoadAndStartOptions, loadAndStart } from './load-and-start.ts';
 import { clearPendingSamples, markSamplesPending } from './pending-samples.ts';
-import type { Project, ProjectOptions } from './project.ts';
+import type { Project } from './project.ts';
 import { isSampleGroupInUse, planSampleRepair, renderSampleGroup } from './samples.ts';
 
-export type BringUpOptions = UpOptions &
-  Pick<DeployOptions, 'logsInstanceChanges'> &
-  Pick<ProjectOptions, 'selection'> & {
+export type BringUpOptions = LoadAndStartOptions &
+  Pick<DeployOptions, 'logsInstanceChanges'> & {
     /** A command that retries passes the same object again, so that the retry continues what the first attempt began. */
     firstAttempt?: { outcome?: UpResult['outcome'] } | undefined;
   };
@@ -66,15 +62,10 @@ interface DeployPhase {
  */
 export async function bringUp(
   context: OperationContext,
-  { logsInstanceChanges = false, selection, firstAttempt = {}, ...options }: BringUpOptions,
+  { logsInstanceChanges = false, firstAttempt = {}, ...options }: BringUpOptions,
 ): Promise<BringUpResult> {
   const { loaded } = options;
-  const clusterContext = createClusterContext(context);
-  // Recorded settings only repair the nodes: this folder and this shell aren't the project's.
-  const project = loaded.isRecorded
-    ? undefined
-    : await loadConfiguredProject(context, clusterContext, loaded, { selection });
-  const started = await up(clusterContext, { ...options, findNeeds: project?.findNeeds });
+  const { project, started, clusterContext } = await loadAndStart(context, options);
   const isRetry = firstAttempt.outcome !== undefined;
   firstAttempt.outcome ??= started.outcome;
   const cluster = { ...started, outcome: firstAttempt.outcome };
@@ -97,35 +88,6 @@ export async function bringUp(
   } finally {
     if (hasHandover) await finishHandover(clusterContext, cluster.record);
   }
-}
-
-/** Reads the configured apps and catalog entries. Returns undefined if there are none. */
-async function loadConfiguredProject(
-  context: OperationContext,
-  clusterContext: ClusterContext,
-  loaded: LoadedConfig,
-  options: Pick<ProjectOptions, 'selection'>,
-): Promise<Project | undefined> {
-  const { config, file } = loaded;
-  if (config.apps.length + config.catalog.length === 0) return undefined;
-  const { loadProject } = await import('./project.ts');
-  const load = (containers: boolean) =>
-    loadProject(context, config, { apps: config.apps, configFile: file, containers, ...options });
-  if (config.apps.length === 0) return load(false);
-  const docker = await clusterContext.detectDocker(config);
-  const stored = await clusterContext.records.read(config.name);
-  // The settings of single components may only fit the engine that an existing cluster has.
-  const engine = docker?.available ? resolveEngine(config, stored?.engine) : config.engine;
-  // The question is where the apps would run if they had images.
-  const { runtime } = chooseRuntimeAndEngine({ ...config, engine, needs: { docker: 'images' } }, docker);
-  if (runtime === 'process') return load(false);
-  if (stored?.runtime === 'process' && wouldTunnel(config, docker)) return load(false);
-  // No image is built in a daemon that `up` is going to refuse.
-  const refusal = await findRemoteEngineError(clusterContext, loaded, stored);
-  if (!refusal) return load(true);
-  return load(false).catch((error: unknown) => {
-    throw error instanceof DevclusterError && error.code === 'NO_CONTAINERS' ? refusal : error;
-  });
 }
 
 /** A worktree's new cluster starts with the secrets of the main checkout's. Kept data has its own secrets already. */

@@ -12,8 +12,9 @@ import { createRepository, type Files } from '../../cli/init-repository.ts';
  * - `help`: the output of `build --help`
  * - `busy`: makes `info` and the inspection of a name fail
  * - `offline`: makes builds and pushes fail
+ * - `held`: makes builds and pushes wait while it exists
  */
-type EngineFile = 'base' | 'image' | 'next' | 'details' | 'help' | 'offline' | 'busy';
+type EngineFile = 'base' | 'image' | 'next' | 'details' | 'help' | 'offline' | 'busy' | 'held';
 
 const script = `#!/bin/sh
 cd "\${0%/*}"
@@ -27,6 +28,7 @@ case "$*" in
   build* | push*)
     printf '%s\\n' "$@" > arguments
     echo "step $BUILD_SECRET_0"
+    while [ -f held ]; do /bin/sleep 0.02; done
     [ -f offline ] && exit 1
     case "$*" in *--pull*) echo sha256:newer > base ;; esac
     [ -f base ] || echo sha256:pulled > base

@@ -1,0 +1,68 @@
+// Loads a project and starts its cluster. A failed build must leave everything as it was, so nodes only start beside the
+// builds if a failure removes them again: the cluster is new, has no kept data, and --keep-failed isn't set.
+
+import { DevclusterError } from '#support/errors';
+import { type ClusterContext, createClusterContext } from '../../cluster/context.ts';
+import { chooseRuntimeAndEngine, wouldTunnel } from '../../cluster/up/choose-runtime.ts';
+import { findRemoteEngineError } from '../../cluster/up/remote-engine.ts';
+import { type UpOptions, type UpResult, up } from '../../cluster/up.ts';
+import { resolveEngine } from '../../config/defaults.ts';
+import type { OperationContext } from '../context.ts';
+import type { Project, ProjectOptions } from './project.ts';
+
+export type LoadAndStartOptions = UpOptions & Pick<ProjectOptions, 'selection'>;
+
+/**
+ * Invalid definitions are reported before anything is started. A failure of the builds stops the start, and vice versa.
+ * @throws the first error, once both have ended and cleaned up
+ */
+export async function loadAndStart(
+  given: OperationContext,
+  options: LoadAndStartOptions,
+  createContext: (context: OperationContext) => ClusterContext = createClusterContext,
+): Promise<{ project: Project | undefined; started: UpResult; clusterContext: ClusterContext }> {
+  const failure = new AbortController();
+  const context = { ...given, signal: AbortSignal.any([given.signal, failure.signal]) };
+  const clusterContext = createContext(context);
+  const accepted = Promise.withResolvers<Pick<Project, 'findNeeds'>>();
+  const loading = loadConfiguredProject(context, clusterContext, options, accepted.resolve);
+  const starting = Promise.race([accepted.promise, loading]).then((project) =>
+    up(clusterContext, { ...options, findNeeds: project?.findNeeds, concurrentWork: loading }),
+  );
+  await Promise.all([loading, starting].map((work) => work.catch((error: unknown) => failure.abort(error))));
+  failure.signal.throwIfAborted();
+  return { project: await loading, started: await starting, clusterContext };
+}
+
+/**
+ * Reads the configured apps and catalog entries, and builds their images. Returns undefined if there are none.
+ * @param startEarly is called before the builds, if the nodes may start beside them
+ */
+async function loadConfiguredProject(
+  context: OperationContext,
+  clusterContext: ClusterContext,
+  { loaded, keepFailed, selection }: LoadAndStartOptions,
+  startEarly: ProjectOptions['onAccepted'],
+): Promise<Project | undefined> {
+  const { config, file } = loaded;
+  // Recorded settings only repair the nodes: this folder and this shell aren't the project's.
+  if (loaded.isRecorded || config.apps.length + config.catalog.length === 0) return undefined;
+  const { loadProject } = await import('./project.ts');
+  const load = (containers: boolean, onAccepted?: ProjectOptions['onAccepted']) =>
+    loadProject(context, config, { apps: config.apps, configFile: file, containers, selection, onAccepted });
+  if (config.apps.length === 0) return load(false);
+  const docker = await clusterContext.detectDocker(config);
+  const stored = await clusterContext.records.read(config.name);
+  // The settings of single components may only fit the engine that an existing cluster has.
+  const engine = docker?.available ? resolveEngine(config, stored?.engine) : config.engine;
+  // The question is where the apps would run if they had images.
+  const { runtime } = chooseRuntimeAndEngine({ ...config, engine, needs: { docker: 'images' } }, docker);
+  if (runtime === 'process') return load(false);
+  if (stored?.runtime === 'process' && wouldTunnel(config, docker)) return load(false);
+  // No image is built in a daemon that `up` is going to refuse.
+  const refusal = await findRemoteEngineError(clusterContext, loaded, stored);
+  if (!refusal) return load(true, stored || keepFailed ? undefined : startEarly);
+  return load(false).catch((error: unknown) => {
+    throw error instanceof DevclusterError && error.code === 'NO_CONTAINERS' ? refusal : error;
+  });
+}
