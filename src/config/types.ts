@@ -116,7 +116,7 @@ export interface ClusterConfig {
   /** Whether definitions that would fail on Marathon 1.11 are errors. */
   /** A record of 0.13.0 or earlier may lack it. That cluster's Marathon is lenient until the next `up`. */
   strict?: boolean | undefined;
-  /** Whether `up` deploys the apps at once, as far as their `dependencies` allow. */
+  /** With `false`, each file waits for the one before it. By default, apps start together. */
   parallel?: boolean | undefined;
   /** The values of the placeholders in templates, by name; they never reach a target. */
   variables?: Readonly<Record<string, VariableValue>> | undefined;
