@@ -11,7 +11,7 @@ export function describeOrder({ batches, orderFacts }: Pick<PlannedDeployment, '
   const changing = batches.filter(isChanging);
   if (!orderFacts)
     return changing.length > 1 ? [`In turn: ${changing.map(({ roots }) => roots.join(', ')).join(' → ')}`] : [];
-  return changing.flatMap((batch) => {
+  return batches.flatMap((batch) => {
     const awaited = batch.after.flatMap(({ index, until }) => {
       const other = batches[index]!;
       if (until === 'up' && isChanging(other)) return other.roots;
@@ -23,7 +23,7 @@ export function describeOrder({ batches, orderFacts }: Pick<PlannedDeployment, '
       .filter(isChanging)
       .flatMap(({ roots }) => roots);
     return [
-      ...(awaited.length > 0 ? [`${batch.roots.join(', ')} waits for ${awaited.join(', ')}`] : []),
+      ...(awaited.length > 0 && isChanging(batch) ? [`${batch.roots.join(', ')} waits for ${awaited.join(', ')}`] : []),
       ...(jobs && earlier.length > 0 ? [`\`prepare\` of ${jobs}, if it is due, waits for ${earlier.join(', ')}`] : []),
     ];
   });

@@ -43,7 +43,9 @@ export function createRenderer(
     if (!hasSpinners || heldWrites) return [];
     const stepLines = [...running].map((step) => formatRunningStep(step, frame, options));
     const textLines = formatLiveText(listLiveTexts(), io.stderr);
-    if (!formatStatus) return [...stepLines, ...textLines];
+    // The reasons keep their rows, however many steps run at once.
+    const stepRows = Math.max(2, (io.stderr.rows ?? 24) - 1 - textLines.length);
+    if (!formatStatus) return [...limitRows(stepLines, stepRows), ...textLines];
     const space = measureStatusSpace(io.stderr);
     return [...limitRows([...condenseSteps(stepLines), ...textLines], space.rows), ...formatStatus(space)];
   };

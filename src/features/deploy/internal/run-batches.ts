@@ -60,10 +60,14 @@ export async function runBatches(
     [...run.errors].sort(([a], [b]) => a - b).map(([, error]) => error),
     messageOf,
   );
-  const skipped = batches.filter((_, i) => run.states[i]!.stage !== 'up' && !run.errors.has(i));
+  // An unchanged batch that has started has stopped at a due job.
+  const isLeftOut = ({ stage }: BatchState, { steps }: PlannedBatch) =>
+    stage !== 'up' && (stage !== 'waiting' || steps.some(isChanging));
+  const skipped = batches.filter((batch, i) => isLeftOut(run.states[i]!, batch) && !run.errors.has(i));
   if (!context.signal.aborted) for (const error of errors.slice(1)) context.progress.warn(messageOf(error));
-  if (skipped.length > 0) context.progress.warn(`not deployed: ${skipped.flatMap(({ roots }) => roots).join(', ')}`);
-  if (skipped.length > 0 && errors.length === 0) context.signal.throwIfAborted();
+  const reason = isConcurrent && !context.signal.aborted ? ', for lack of what has failed' : '';
+  if (skipped.length > 0)
+    context.progress.warn(`not deployed: ${skipped.flatMap(({ roots }) => roots).join(', ')}${reason}`);
   return { results: request.batches.flatMap((batch) => run.outcomes.get(batch) ?? []), errors };
 }
 

@@ -37,11 +37,19 @@ export function createInspector(wait: Pick<DeploymentState, 'result' | 'progress
     nextInspectionAt = performance.now() + inspectionPauseMs;
     if (!signal.aborted && !hasFailed) for (const diagnosis of latest) reportDiagnosis(withoutEarlyRemedies(diagnosis));
   };
+  const excusedApps = new Set<string>();
+  const reportExcusedCrashes = ({ diagnoses }: AppCheck) => {
+    for (const diagnosis of diagnoses.filter(({ app, kind }) => kind === 'ended' && !excusedApps.has(app))) {
+      const { app, sentence } = diagnosis;
+      excusedApps.add(app);
+      options.onProgress(`${app}: ${sentence}; that may end once the earlier apps run`, diagnosis, `${app} cause`);
+    }
+  };
   return {
     report(check, isExcused) {
       if (hasFailed) return;
       ports?.watch(check.ours);
-      if (isExcused) return;
+      if (isExcused) return reportExcusedCrashes(check);
       for (const diagnosis of check.diagnoses) reportDiagnosis(diagnosis);
       if (check.responses && performance.now() >= nextInspectionAt) inspectAndReport(check).catch(publishIgnoredError);
     },
