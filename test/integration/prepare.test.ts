@@ -1,4 +1,4 @@
-// The jobs of `prepare` and of `job run --app`, and the setting `parallel`.
+// The jobs of `prepare` and of `job run --app`.
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -298,7 +298,7 @@ it("job run --app has the app's variables, but needs consent for an outside data
   expect((await runJob('--yes', '--target', marathon).ended).code).toBe(2);
 });
 
-it('parallel starts files at once, but an app only after its dependencies', async () => {
+it('starts files at once, but an app only after its dependencies', async () => {
   const { id, parent, write, spawn } = createProject();
   // Each of the two only gets healthy once the other one runs.
   const waitFor = (own: string, other: string) => ({
@@ -308,7 +308,7 @@ it('parallel starts files at once, but an app only after its dependencies', asyn
   write('a.json', defineApp(`${id}-a`, waitFor('a', 'b')));
   write('b.json', { id, apps: [defineApp('b', waitFor('b', 'a'))] });
   const prepare = [{ app: `${id}-last`, run: 'cp ../b ../prepared' }];
-  write('devcluster.yml', { ...settings, parallel: true, prepare, apps: ['last.json', 'a.json', 'b.json'] });
+  write('devcluster.yml', { ...settings, prepare, apps: ['b.json', 'last.json', 'a.json'] });
   await spawn('up', '--json').json();
   expect(existsSync(join(parent, 'prepared'))).toBe(true);
 });

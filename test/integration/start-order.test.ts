@@ -36,10 +36,7 @@ it('starts independent apps together, and a caller after the app that it names',
   expect(readFileSync(join(folder, 'order'), 'utf8')).toMatch(/^db\n(mail\n)?api$/m);
 });
 
-it.for([
-  ['an earlier', ['/db', '/client']],
-  ['a later', ['/client', '/db']],
-] as const)('starts an app that crashes until %s one runs, and leaves it sound', async ([, ids], { workspace }) => {
+it('starts an app that crashes until an earlier one runs, and leaves it sound', async ({ workspace }) => {
   const { folder } = workspace;
   // Five crashes in a row fail a deployment, and the second delay would outlast its timeout.
   const client = plainApp('/client', {
@@ -53,7 +50,7 @@ it.for([
   });
   const hasCrashed = `test -e ${folder}/gave-up && test "$(cat ${folder}/crashes | wc -l)" -ge 12`;
   const db = plainApp('/db', sleepAfter(`${waitUntil(hasCrashed)}; touch ${folder}/db`));
-  writeProject(workspace, [...ids.map((id) => (id === '/db' ? db : client)), patient]);
+  writeProject(workspace, [db, client, patient]);
   await workspace.run('up', '--json').json();
   expect(await readStates(workspace, '/client', '/patient')).toEqual(['running', 'running']);
   const { incidents } = await workspace.run('status', '/client', '--json').json<{ incidents: object[] }>();
@@ -79,6 +76,7 @@ it('checks an app again that has given up after it seemed to run', async ({ work
   writeFileSync(join(folder, 'go'), '');
   await deployment;
   expect(existsSync(join(folder, 'back'))).toBe(true);
+  expect(await readStates(workspace, '/client')).toEqual(['running']);
 });
 
 it('runs a due job after all earlier apps, and before later apps and jobs', async ({ workspace }) => {
@@ -102,4 +100,23 @@ it('deploys what is independent of a failed app, and names the rest', async ({ w
   expect(stderr).toContain('not deployed: /caller');
   expect(stderr).toContain('it depends on /borken, which neither the project nor the cluster has');
   expect(await readStates(workspace, '/other')).toEqual(['running']);
+});
+
+it('fails at once for a broken first app, although a later one waits for it in vain', async ({ workspace }) => {
+  const broken = plainApp('/broken', {
+    ...sleepAfter(`echo >>${workspace.folder}/crashes; exit 1`),
+    backoffSeconds: 0,
+  });
+  writeProject(workspace, [broken, plainApp('/waiting', sleepAfter(waitUntil(`test -e ${workspace.folder}/go`)))]);
+  const up = workspace.spawn('up');
+  await up.waitForOutput('✖ /broken');
+  writeFileSync(join(workspace.folder, 'go'), '');
+  expect(await up.ended).toMatchObject({ code: 7, stderr: expect.stringContaining('The deployment of /broken fails') });
+});
+
+it('leaves the room to an earlier app that waits for its dependency', async ({ workspace }) => {
+  const small = ['/a', '/b', '/c', '/d'].map((id) => plainApp(id, { mem: 900 }));
+  const big = plainApp('/big', { mem: 3500, dependencies: ['/db'] });
+  writeProject(workspace, [plainApp('/db'), big, ...small], { nodes: 2 });
+  expect(await workspace.run('up')).toMatchObject({ code: 0 });
 });

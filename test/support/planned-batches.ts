@@ -23,6 +23,12 @@ export function buildRequest(definitions: DefinitionFiles, options: RequestOptio
     jobs: prepare.filter(({ app }) => app === step.id),
     ...step,
   }));
-  const orderFacts = facts && { namedIds: new Map(), lockedIds: [], usedPortCount: 0, ...facts };
+  const orderFacts = facts && {
+    namedIds: new Map(),
+    lockedIds: [],
+    usedPortCount: 0,
+    crowdedIds: new Set<string>(),
+    ...facts,
+  };
   return { definitions, batches: planBatches(definitions, completeSteps, orderFacts), orderFacts };
 }

@@ -14,6 +14,8 @@ export function describeOrder({ batches, orderFacts }: Pick<PlannedDeployment, '
   return batches.flatMap((batch) => {
     const awaited = batch.after.flatMap(({ index, until }) => {
       const other = batches[index]!;
+      // Being stored only takes time if that batch waits itself.
+      if (until === 'stored') return other.after.length > 0 ? `the start of ${other.roots.join(', ')}` : [];
       if (until === 'up' && isChanging(other)) return other.roots;
       return listJobApps(other).map((id) => `\`prepare\` of ${id}`);
     });

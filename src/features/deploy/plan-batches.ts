@@ -25,10 +25,21 @@ export function planBatches(
     const own = [...ids].flatMap((id) => stepsById.get(id) ?? []);
     return { definitions, roots, steps: [...new Set([...own, ...removals.filter(isRemoved)])] };
   });
-  if (!facts) return listed.map((batch, i) => ({ ...batch, after: i > 0 ? [{ index: i - 1, until: 'up' }] : [] }));
+  if (!facts)
+    return listed.map((batch, i) => ({
+      ...batch,
+      after: i > 0 ? [{ index: i - 1, until: 'up' }] : [],
+      laterNeeds: [],
+    }));
   const moved = moveBehindNamedBatches(listed, facts);
-  const waits = listWaits(moved, facts);
-  return moved.map((batch, i) => ({ ...batch, after: waits[i]! }));
+  const [waits, named] = [listWaits(moved, facts), listAddressWaits(moved, facts)];
+  const listPositions = new Map(listed.map((batch, i) => [batch, i]));
+  return moved.map((batch, i) => {
+    const mayNeed = (other: UnorderedBatch, index: number) =>
+      facts.isUnordered || named[i]!.includes(index) || listPositions.get(other)! < listPositions.get(batch)!;
+    const laterNeeds = moved.flatMap((other, index) => (index > i && mayNeed(other, index) ? index : []));
+    return { ...batch, after: waits[i]!, laterNeeds };
+  });
 }
 
 /**
@@ -44,7 +55,9 @@ function moveBehindNamedBatches(batches: readonly UnorderedBatch[], facts: Order
     !(mayHoldData(batches[from]!) && batches.slice(from + 1, behind).some(hasJobs));
   const wished = listAddressWaits(batches, facts).map((named, i) => named.filter((index) => mayMove(i, index)));
   if (wished.flat().length === 0) return batches;
-  const required = listWaits(batches, facts).map((waits) => waits.map(({ index }) => index));
+  const required = listWaits(batches, facts).map((waits) =>
+    waits.flatMap(({ index, isForCapacity }) => (isForCapacity ? [] : index)),
+  );
   const all = required.map((indexes, i) => [...indexes, ...wished[i]!]);
   const listReached = (start: number) => {
     const reached = new Set([start]);

@@ -49,9 +49,11 @@ export function selectNextBatches(
   const [ready, skipped]: [number[], number[]] = [[], []];
   for (const [i, { after }] of batches.entries()) {
     if (states[i]!.stage !== 'waiting' || states[i]!.isGivenUp) continue;
-    const awaited = listAwaited(after, (index) => states[index]!.stage);
+    const isGivenUp = (index: number) => states[index]!.isGivenUp || skipped.includes(index);
+    const waits = after.filter(({ index, isForCapacity }) => !(isForCapacity && isGivenUp(index)));
+    const awaited = listAwaited(waits, (index) => states[index]!.stage);
     if (awaited.length === 0) ready.push(i);
-    else if (awaited.some((index) => states[index]!.isGivenUp || skipped.includes(index))) skipped.push(i);
+    else if (awaited.some(isGivenUp)) skipped.push(i);
   }
   return { starting: ready.slice(0, Math.max(0, maxRunningBatches - states.filter(isRunning).length)), skipped };
 }

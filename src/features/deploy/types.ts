@@ -46,6 +46,8 @@ export interface AppStep extends Pick<PlannedChange, 'id' | 'change' | 'action'>
 export interface BatchWait {
   index: number;
   until: 'prepared' | 'stored' | 'up';
+  /** Whether it only leaves the nodes' capacity to that batch, and so goes on if that is given up. */
+  isForCapacity?: true;
 }
 
 /** One deployment of Marathon: the apps of a file, a pod or a group. */
@@ -56,6 +58,8 @@ export interface PlannedBatch {
   /** These include the apps that its group no longer has. */
   steps: AppStep[];
   after: BatchWait[];
+  /** The indexes of the later batches that its apps may crash without, as they may without any earlier one. */
+  laterNeeds: number[];
 }
 
 /** What the order of batches that run at the same time depends on, besides their definitions and steps. */
@@ -66,6 +70,10 @@ export interface OrderFacts {
   lockedIds: readonly (readonly string[])[];
   /** How many service ports the deployed apps have. */
   usedPortCount: number;
+  /** The apps and pods that may find no node with room, if the others are placed first. */
+  crowdedIds: ReadonlySet<string>;
+  /** Whether any app may need any other, as in a temporary cluster, whose apps are listed in no order. */
+  isUnordered?: boolean | undefined;
 }
 
 /** What `deploy` will do, and `diff` shows. */

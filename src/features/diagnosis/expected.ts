@@ -24,7 +24,10 @@ export function describeStop(stoppedApp: string | undefined): string {
   return stoppedApp === undefined ? '' : ` while devcluster had stopped ${stoppedApp}`;
 }
 
-/** Marks the diagnoses of the apps that have failed during a snapshot. Marathon is only queried if an app fails. */
+/**
+ * Marks the diagnoses of the apps that have failed during a snapshot, and drops those of crashes that a deployment has seen
+ * the app recover from. Marathon is only queried if an app fails.
+ */
 export async function markExpectedDiagnoses(
   diagnoses: readonly Diagnosis[],
   marathon: Pick<MarathonReader, 'activity'>,
@@ -35,10 +38,14 @@ export async function markExpectedDiagnoses(
   const fetchLog = (type: string) => marathon.activity({ type, since: now - incidentWindowMs }).catch(() => undefined);
   const logs = await Promise.all(types.map(fetchLog));
   const entries = logs.flatMap((log) => log?.entries ?? []).filter((entry) => 'count' in entry);
-  return diagnoses.map((diagnosis) => {
+  return diagnoses.flatMap((diagnosis) => {
     const latest = entries.findLast(({ app, type }) => app === diagnosis.app && type === typeOf(diagnosis));
+    if (diagnosis.kind === 'ended' && isExcused(entries, diagnosis.taskId)) return [];
     if (!latest?.whileStopped || !isExpectedEntry(latest, now)) return diagnosis;
     const isSameFailure = diagnosis.kind === 'ended' ? diagnosis.taskId === latest.taskId : !('recoveredAt' in latest);
     return isSameFailure ? { ...diagnosis, isExpected: true } : diagnosis;
   });
 }
+
+const isExcused = (entries: readonly TaskEntry[], taskId: string): boolean =>
+  entries.some((entry) => entry.type === 'crash' && entry.isExcused && entry.taskId === taskId);

@@ -21,7 +21,7 @@ export function createNeedFinder(files: readonly Definitions[], network: NameSet
   // Of two definitions with one id, the later one is deployed.
   const filesById = new Map(files.flatMap((file) => allApps(file).map(({ id }) => [id, file] as const)));
   const ids = [...filesById.keys()];
-  const findNamedApps = createNamedAppFinder(files, network);
+  const findNamedApps = createNamedAppFinder(files, parseDefinitions(files).workloads, network);
   return (id) => {
     // Another file may define a group around the app.
     const roots = files.flatMap((file) =>
@@ -33,8 +33,11 @@ export function createNeedFinder(files: readonly Definitions[], network: NameSet
 }
 
 /** Returns a function that lists the other apps and pods of the files whose addresses one of them names. */
-export function createNamedAppFinder(files: readonly Definitions[], network: NameSettings): (id: string) => Need[] {
-  const { workloads } = parseDefinitions(files);
+export function createNamedAppFinder(
+  files: readonly Definitions[],
+  workloads: readonly ParsedDefinition[],
+  network: NameSettings,
+): (id: string) => Need[] {
   const workloadsById = Map.groupBy(workloads, ({ id }) => id);
   const findOwners = createOwnerFinder(files, workloads, network);
   return (id) =>

@@ -10,7 +10,8 @@ type PeerCondition = 'progressing' | 'needsCapacity' | 'stalled';
 export interface Excuses {
   /** Whether one that precedes this one in the plan may still succeed. */
   isEarlierActive: boolean;
-  isAnotherActive: boolean;
+  /** Whether any one that it may need may still succeed. */
+  isNeededActive: boolean;
   /** Whether this one waits for capacity that another one may release. */
   isQueued: boolean;
 }
@@ -23,7 +24,7 @@ export interface Peer {
   readExcuses(): Excuses;
   /** Returns how much longer than alone the deployment may take, as far as that is known now. */
   countExcusedMs(): number;
-  /** Returns when another deployment has last succeeded. The crashes of tasks that began before that don't count. */
+  /** Returns when one that it may need has last succeeded. The crashes of tasks that began before that don't count. */
   readLastSuccess(): number | undefined;
   /** Marks the deployment as stalled while it waits for others. */
   whileIdle(wait: Promise<void>): Promise<void>;
@@ -32,12 +33,20 @@ export interface Peer {
 }
 
 export interface PeerGroup {
-  /** @param position the index of the deployment's batch in the plan */
-  join(position: number): Peer;
+  /**
+   * @param position the index of the deployment's batch in the plan
+   * @param laterNeeds the positions of the later ones that it may need, as it may need all earlier ones
+   */
+  join(position: number, laterNeeds?: readonly number[]): Peer;
 }
 
-interface Member {
+interface Member extends WaitState {
   position: number;
+  laterNeeds: readonly number[];
+  lastSuccess: number | undefined;
+}
+
+interface WaitState {
   isIdle: boolean;
   isHopeless: boolean;
   needsCapacity: boolean;
@@ -52,22 +61,26 @@ const postponementMs = 1000;
 
 export function createPeerGroup(): PeerGroup {
   const members = new Set<Member>();
-  let lastSuccess: number | undefined;
+  const createdAt = performance.now();
+  const successes = new Map<number, number>();
   const recordSuccess = (position: number) => {
     const now = performance.now();
-    lastSuccess = now;
+    successes.set(position, now);
     for (const member of members) {
-      member.isHopeless = false;
+      if (mayNeed(member, position)) Object.assign(member, { isHopeless: false, lastSuccess: now });
       if (member.position > position) member.excusedMs = now - member.startedAt;
     }
   };
   return {
-    join(position) {
-      const member = createMember(position, () => Infinity);
+    join(position, laterNeeds = []) {
+      const times = [...successes].flatMap(([other, at]) => (mayNeed({ position, laterNeeds }, other) ? at : []));
+      // An earlier app that runs already may have come up after a command that was interrupted.
+      const lastSuccess = position > 0 || times.length > 0 ? Math.max(createdAt, ...times) : undefined;
+      const member: Member = { position, laterNeeds, lastSuccess, ...createWaitState(() => Infinity) };
       const readExcuses = () => findExcuses(member, [...members], performance.now());
       members.add(member);
       return {
-        beginWait: (readDeadline) => void Object.assign(member, createMember(position, readDeadline)),
+        beginWait: (readDeadline) => void Object.assign(member, createWaitState(readDeadline)),
         recordCheck(check) {
           const now = performance.now();
           Object.assign(member, check);
@@ -80,7 +93,7 @@ export function createPeerGroup(): PeerGroup {
           const missingMs = performance.now() + postponementMs - member.readDeadline();
           return missingMs > member.excusedMs && readExcuses().isEarlierActive ? missingMs : member.excusedMs;
         },
-        readLastSuccess: () => lastSuccess,
+        readLastSuccess: () => member.lastSuccess,
         async whileIdle(wait) {
           member.isIdle = true;
           try {
@@ -98,17 +111,21 @@ export function createPeerGroup(): PeerGroup {
   };
 }
 
-function createMember(position: number, readDeadline: () => number): Member {
+export function mayNeed(own: Pick<Member, 'position' | 'laterNeeds'>, position: number): boolean {
+  return position < own.position || own.laterNeeds.includes(position);
+}
+
+function createWaitState(readDeadline: () => number): WaitState {
   const now = performance.now();
   const flags = { isIdle: false, isHopeless: false, needsCapacity: false };
-  return { position, ...flags, startedAt: now, checkedAt: now, excusedMs: 0, readDeadline };
+  return { ...flags, startedAt: now, checkedAt: now, excusedMs: 0, readDeadline };
 }
 
 function findExcuses(own: Member, all: readonly Member[], now: number): Excuses {
   const active = all.filter((other) => other !== own && classifyMember(other, now) !== 'stalled');
   return {
     isEarlierActive: active.some(({ position }) => position < own.position),
-    isAnotherActive: active.length > 0,
+    isNeededActive: active.some(({ position }) => mayNeed(own, position)),
     isQueued: own.needsCapacity && active.some((other) => classifyMember(other, now) === 'progressing'),
   };
 }

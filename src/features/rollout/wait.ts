@@ -138,7 +138,7 @@ export async function finishDeployment(state: DeploymentState, end: DeploymentEn
 
 /** Keeps the crashes from before another app ran from making the apps `degraded`. */
 async function excuseCrashes(state: DeploymentState): Promise<void> {
-  const ids = state.progress.listExcusedApps(state.options.peer?.readExcuses().isAnotherActive);
+  const ids = state.progress.listExcusedApps(state.options.peer?.readExcuses().isNeededActive);
   await awaitResponse(state, Promise.all(ids.map((id) => state.client.excuseCrashes(id)))).catch(publishIgnoredError);
 }
 

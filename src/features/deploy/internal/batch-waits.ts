@@ -8,7 +8,7 @@ import type { WorkloadFields } from '../../definitions/shape.ts';
 import { declaredVolumes } from '../../definitions/volumes.ts';
 import type { AppStep, BatchWait, OrderFacts, PlannedBatch } from '../types.ts';
 
-export type UnorderedBatch = Omit<PlannedBatch, 'after'>;
+export type UnorderedBatch = Omit<PlannedBatch, 'after' | 'laterNeeds'>;
 
 /** Lists what each batch waits for. One whose jobs turn out to be due also waits for all earlier ones. */
 export function listWaits(batches: readonly UnorderedBatch[], facts: OrderFacts): BatchWait[][] {
@@ -22,12 +22,13 @@ export function listWaits(batches: readonly UnorderedBatch[], facts: OrderFacts)
   return traits.map((own, i) => {
     const earlier = traits.slice(0, i);
     const lastWithJobs = earlier.findLastIndex(({ hasJobs }) => hasJobs);
-    return earlier.flatMap((other, index): BatchWait | [] => {
+    return earlier.flatMap((other, index): BatchWait | BatchWait[] => {
       if (related[i]!.includes(index) || named[i]!.includes(index) || isAffectedBy(own, other))
         return { index, until: 'up' };
       // Marathon assigns the lowest free service port, which must not be one that an earlier app names.
       if (claiming[index] && own.ports.includes(0)) return { index, until: 'stored' };
-      return index === lastWithJobs ? { index, until: 'prepared' } : [];
+      const waits: BatchWait[] = index === lastWithJobs ? [{ index, until: 'prepared' }] : [];
+      return other.isCrowded && own.isChanging ? [...waits, { index, until: 'stored', isForCapacity: true }] : waits;
     });
   });
 }
@@ -46,6 +47,7 @@ interface Traits {
   hasJobs: boolean;
   isChanging: boolean;
   removesApps: boolean;
+  isCrowded: boolean;
   changesAppWithVolume: boolean;
   /** The service ports of the apps that it changes. Marathon assigns those that are 0. */
   ports: number[];
@@ -55,13 +57,14 @@ interface Traits {
 
 export const isChanging = ({ change, action }: AppStep): boolean => change !== 'none' || action.kind !== 'keep';
 
-function describeBatch({ definitions, steps }: UnorderedBatch, { lockedIds }: OrderFacts): Traits {
+function describeBatch({ definitions, steps }: UnorderedBatch, { lockedIds, crowdedIds }: OrderFacts): Traits {
   const changedIds = new Set(steps.filter(isChanging).map(({ id }) => id));
   const changed = allApps(definitions).flatMap(({ id, definition }) => (changedIds.has(id) ? definition : []));
   return {
     hasJobs: steps.some(({ jobs }) => jobs.length > 0),
     isChanging: changedIds.size > 0,
     removesApps: steps.some(({ change }) => change === 'remove'),
+    isCrowded: !changedIds.isDisjointFrom(crowdedIds),
     changesAppWithVolume: changed.some((definition) => declaredVolumes(definition).length > 0),
     ports: changed.flatMap(listRequestedPorts),
     locks: lockedIds.flatMap((ids, index) => (steps.some(({ id }) => ids.includes(id)) ? index : [])),

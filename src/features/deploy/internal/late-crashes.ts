@@ -23,6 +23,7 @@ export interface CrashWatch extends Disposable {
 
 export function watchLateCrashes(command: Command): CrashWatch {
   const stop = new AbortController();
+  const podIds = command.request.batches.flatMap(({ steps }) => steps.filter(({ isPod }) => isPod)).map(({ id }) => id);
   const indexes = new Map<string, number>();
   const crashed = new Map<number, Set<string>>();
   const rechecks = new Map<number, Promise<void>>();
@@ -30,7 +31,7 @@ export function watchLateCrashes(command: Command): CrashWatch {
   void followChanges(
     command.destination.marathon,
     (_isBroken, event) => {
-      if (event?.eventType !== 'status_update_event' || event.taskStatus !== 'TASK_FAILED') return;
+      if (event?.eventType !== 'status_update_event' || !isCrash(event, podIds)) return;
       const index = indexes.get(event.appId);
       if (index !== undefined) crashed.getOrInsert(index, new Set()).add(event.appId);
     },
@@ -59,6 +60,11 @@ export function watchLateCrashes(command: Command): CrashWatch {
     },
     [Symbol.dispose]: () => stop.abort(),
   };
+}
+
+/** Marathon also restarts an app that exits with 0, whereas a pod's container may be meant to. */
+function isCrash({ appId, taskStatus }: { appId: string; taskStatus: string }, podIds: readonly string[]): boolean {
+  return taskStatus === 'TASK_FAILED' || (taskStatus === 'TASK_FINISHED' && !podIds.includes(appId));
 }
 
 async function checkAgain(

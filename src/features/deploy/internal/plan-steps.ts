@@ -5,10 +5,13 @@ import { listAffectedIds } from '#protocols/marathon/workload';
 import { listServicePorts } from '#protocols/marathon-lb/services';
 import { fallBackTo } from '#support/ignored-errors';
 import type { Preparation } from '../../../config/types.ts';
-import { allApps, isPod, omitApps } from '../../definitions/definition.ts';
+import { isPod, omitApps } from '../../definitions/definition.ts';
 import type { RenderedDefinitions } from '../../definitions/render.ts';
+import { toAppDefinition } from '../../definitions/responses.ts';
 import type { AppPlan } from '../../planner/types.ts';
+import { listCrowdedApps } from '../../preflight/crowded-apps.ts';
 import { createNamedAppFinder } from '../../preflight/needed-apps.ts';
+import { parseDefinitions } from '../../preflight/workloads.ts';
 import type { Destination } from '../../targets/destination.ts';
 import type { PlannedFiles } from '../plan-files.ts';
 import type { AppStep, OrderFacts, PlanOptions } from '../types.ts';
@@ -44,16 +47,26 @@ export function listSteps(
 /** @returns undefined for a target, whose batches run in turn */
 export async function readOrderFacts(
   { cluster, marathon }: Destination,
-  { definitions, running }: PlannedFiles,
+  { definitions, plans, running }: PlannedFiles,
+  { isForTests }: Pick<PlanOptions, 'isForTests'>,
 ): Promise<OrderFacts | undefined> {
   if (!cluster) return undefined;
-  const ids = definitions.flatMap(allApps).map(({ id }) => id);
-  const findNamedApps = ids.length > 1 ? createNamedAppFinder(definitions, cluster.record.config.network) : () => [];
+  const { network, nodes } = cluster.record.config;
+  // A single app waits for nothing.
+  const workloads = plans.length > 1 ? parseDefinitions(definitions).workloads : [];
+  const findNamedApps = createNamedAppFinder(definitions, workloads, network);
+  const changedIds = new Set(plans.filter(({ action }) => action.kind !== 'keep').map(({ id }) => id));
+  const starting = workloads.filter(({ id }) => changedIds.has(id));
+  const deployed = [...running.apps.values()];
+  const apps = starting.length > 1 ? deployed.map((app) => toAppDefinition(app)) : [];
   const deployments = await marathon.deployments().catch(fallBackTo([]));
   return {
-    namedIds: new Map(ids.map((id) => [id, findNamedApps(id).map((need) => need.id)])),
+    namedIds: new Map(workloads.map(({ id }) => [id, findNamedApps(id).map((need) => need.id)])),
     lockedIds: deployments.map(listAffectedIds),
-    usedPortCount: [...running.apps.values()].flatMap((app) => ('containers' in app ? [] : listServicePorts(app)))
-      .length,
+    usedPortCount: deployed.flatMap((app) => ('containers' in app ? [] : listServicePorts(app))).length,
+    crowdedIds: new Set(
+      listCrowdedApps(starting, parseDefinitions([{ source: 'Marathon', apps, groups: [] }]).workloads, nodes),
+    ),
+    isUnordered: isForTests,
   };
 }

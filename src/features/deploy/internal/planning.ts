@@ -252,7 +252,7 @@ export async function summarizePlan(
   const losses = await findLosses(context, destination, removedIds);
   const { definitions, steps } = listSteps(planned, { ...options, prepare: destination.cluster && local?.prepare });
   const isInTurn = local?.parallel === false || options.rollback;
-  const orderFacts = isInTurn ? undefined : await readOrderFacts(destination, planned);
+  const orderFacts = isInTurn ? undefined : await readOrderFacts(destination, planned, options);
   return {
     definitions,
     batches: planBatches(definitions, steps, orderFacts),

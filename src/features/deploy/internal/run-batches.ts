@@ -1,7 +1,7 @@
 // Carries out the batches of a plan, when schedule.ts says so.
 import { messageOf } from '#support/errors';
 import { uniqueBy } from '#support/values/group-by';
-import { createPeerGroup, type Peer, type PeerGroup } from '../../rollout/peers.ts';
+import { createPeerGroup, mayNeed, type Peer, type PeerGroup } from '../../rollout/peers.ts';
 import { type Deployed, hasStartedApps } from '../../rollout/run-deployment.ts';
 import { type BatchState, hasReached, listAwaited, listJobWaits, type Stage, selectNextBatches } from '../schedule.ts';
 import type { BatchRun, BatchTurn, Command, PlannedBatch } from '../types.ts';
@@ -21,6 +21,7 @@ interface Run {
   outcomes: Map<PlannedBatch, Deployed>;
   /** By the indexes of their batches. */
   errors: Map<number, unknown>;
+  cleanups: DisposableStack;
   /** Resolves at the next change of a state. */
   change: PromiseWithResolvers<void>;
   /** A set is also iterated over what is added to it meanwhile. */
@@ -51,11 +52,13 @@ export async function runBatches(
     peers: isConcurrent ? createPeerGroup() : undefined,
     outcomes: new Map(),
     errors: new Map(),
+    cleanups: new DisposableStack(),
     change: Promise.withResolvers(),
     work: new Set(),
   };
   startNextBatches(run);
   for (const work of run.work) await work;
+  run.cleanups.dispose();
   const errors = uniqueBy(
     [...run.errors].sort(([a], [b]) => a - b).map(([, error]) => error),
     messageOf,
@@ -83,7 +86,7 @@ function startNextBatches(run: Run): void {
 async function runBatch(run: Run, index: number): Promise<void> {
   const { context, request } = run.command;
   const [batch, state] = [run.batches[index]!, run.states[index]!];
-  const peer = run.peers?.join(index);
+  const peer = run.peers?.join(index, batch.laterNeeds);
   const titles = batch.parts.map(({ roots }) => formatTitle(request, roots));
   const keptIds = batch.steps.filter(({ isKept }) => isKept).map(({ id }) => id);
   let hasChangedApps = false;
@@ -112,11 +115,19 @@ async function runBatch(run: Run, index: number): Promise<void> {
     hasChangedApps = hasStartedApps(deployed);
   } catch (error) {
     state.isGivenUp = true;
-    if (!(error instanceof EarlierBatchFailed)) run.errors.set(index, error);
+    if (!(error instanceof EarlierBatchFailed)) recordError(run, index, error);
   }
   peer?.leave(hasChangedApps);
   if (hasChangedApps) recheckCrashedBatches(run, index);
   startNextBatches(run);
+}
+
+/** The error is only printed when all batches have ended, so a terminal shows its beginning until then. */
+function recordError({ command: { context }, errors, cleanups }: Run, index: number, error: unknown): void {
+  errors.set(index, error);
+  if (context.signal.aborted) return;
+  const remove = context.progress.showLive?.(messageOf(error).split('\n', 2).join(' '));
+  if (remove) cleanups.defer(remove);
 }
 
 function createTurn(run: Run, index: number, peer: Peer | undefined): BatchTurn {
@@ -148,8 +159,10 @@ function recheckCrashedBatches(run: Run, succeeded: number): void {
   const { crashes, peers } = run;
   if (!crashes || !peers) return;
   for (const index of crashes.listCrashed()) {
-    const recheck = crashes.recheck(index, peers.join(index));
-    run.work.add(recheck.catch((error: unknown) => void run.errors.set(index, error)));
+    const { laterNeeds } = run.batches[index]!;
+    if (!mayNeed({ position: index, laterNeeds }, succeeded)) continue;
+    const recheck = crashes.recheck(index, peers.join(index, laterNeeds));
+    run.work.add(recheck.catch((error: unknown) => recordError(run, index, error)));
   }
   crashes.add(
     succeeded,

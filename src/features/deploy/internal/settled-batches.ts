@@ -51,13 +51,14 @@ function mergeBatches(batches: readonly PlannedBatch[], settled: ReadonlySet<Pla
       continue;
     }
     if (key !== undefined) open.set(key, { position: merged.length, length });
-    const after = batch.after.map(({ index, until }) => ({ index: positions[index]!, until }));
+    const after = batch.after.map((wait) => ({ ...wait, index: positions[wait.index]! }));
     positions.push(merged.length);
     merged.push({ ...batch, after, parts: [batch] });
   }
   return merged.map((batch) => ({
     ...batch,
     definitions: { ...batch.definitions, apps: batch.parts.flatMap(({ definitions }) => definitions.apps) },
+    laterNeeds: batch.laterNeeds.map((index) => positions[index]!),
     roots: batch.parts.flatMap(({ roots }) => roots),
     steps: batch.parts.flatMap(({ steps }) => steps),
   }));

@@ -12,9 +12,9 @@ export interface EndRecorder {
   isExcused(taskId: string): boolean;
   /**
    * Lists the apps and pods that have started such a task during the deployment.
-   * @param isAnotherActive whether another deployment is under way, which excuses all ends so far
+   * @param isNeededActive whether a deployment that they may need is under way, which excuses all ends so far
    */
-  listExcusedApps(isAnotherActive?: boolean): string[];
+  listExcusedApps(isNeededActive?: boolean): string[];
 }
 
 /** Recorded running times are capped at this value, because a task that ran so long didn't fail to start. */
@@ -37,8 +37,8 @@ export function createEndRecorder(
       const end = ends.get(taskId);
       return end && { state: end.state, ranMs: end.ranMs, ...(isExcused(taskId) && { isExcused: true }) };
     },
-    listExcusedApps(isAnotherActive) {
-      const excused = [...starts].filter(([id]) => ends.has(id) && (isAnotherActive || isExcused(id)));
+    listExcusedApps(isNeededActive) {
+      const excused = [...starts].filter(([id]) => ends.has(id) && (isNeededActive || isExcused(id)));
       return [...new Set(excused.map(([, { app }]) => app))];
     },
     observe(event) {

@@ -70,10 +70,10 @@ export function decideVerdict(goal: Goal, snapshot: WaitSnapshot): Verdict {
   return end ? { kind: 'done', end } : { kind: 'pending', needs: 'change' };
 }
 
-/** As within one deployment, any app that is still starting may be what a crashing one needs. */
+/** As within one deployment, an app that is still starting may be what a crashing one needs. */
 function isFailureExcused({ diagnoses }: AppCheck, excuses: Excuses | undefined): boolean {
   if (!excuses) return false;
-  return excuses.isEarlierActive || (excuses.isAnotherActive && diagnoses.some(({ kind }) => kind === 'ended'));
+  return excuses.isEarlierActive || (excuses.isNeededActive && diagnoses.some(({ kind }) => kind === 'ended'));
 }
 
 /** Returns undefined if all apps are healthy or have stayed up. */

@@ -2,6 +2,7 @@
 
 import { untilAborted } from '#support/async/promises';
 import { watchFiles } from '#support/files/file-watch';
+import { fallBackTo } from '#support/ignored-errors';
 import { statePaths } from '../../../runtime/paths.ts';
 import type { OperationContext } from '../../context.ts';
 import type { BatchTurn, DefinitionsWatcher, PlannedDeployment } from '../../deploy/types.ts';
@@ -106,7 +107,7 @@ async function deployRollout(context: OperationContext, watch: Watch, rollout: R
   const members = listAttempts(scheduler.schedule, rollout.keys);
   const submissions: Promise<unknown>[] = [];
   const hasRetry = members.some(({ origin }) => origin.isRetry);
-  const peer = planned.orderFacts && joinPeers(watch, members[0]?.save ?? 0, rollout.batch.index);
+  const peer = planned.orderFacts && joinPeers(watch, members[0]?.save ?? 0, rollout.batch);
   let hasChangedApps = false;
   const run = {
     context: { ...context, progress: findReport(watch.reporter, members).followDeployment(context.signal, hasRetry) },
@@ -121,6 +122,7 @@ async function deployRollout(context: OperationContext, watch: Watch, rollout: R
   try {
     const outcome = await watch.retryThroughOutages(context.signal, () => runRollout(run, scheduler, rollout));
     hasChangedApps = outcome !== undefined && hasStartedApps(outcome);
+    if (peer && hasChangedApps) resetLaterDelays(watch, rollout);
     for (const { plan } of members) forcedJobs?.delete(plan.key);
     // If somebody deploys a removed app again, the answer no longer covers it.
     for (const id of outcome && rollout.isWhole ? rollout.batch.removedIds : []) confirmedRemovals?.delete(id);
@@ -133,9 +135,17 @@ async function deployRollout(context: OperationContext, watch: Watch, rollout: R
   }
 }
 
-function joinPeers(watch: Watch, save: number, position: number): Peer {
+function joinPeers(watch: Watch, save: number, { index, laterNeeds }: Rollout['batch']): Peer {
   if (!watch.peers || watch.peers.save < save) watch.peers = { save, group: createPeerGroup() };
-  return watch.peers.group.join(position);
+  return watch.peers.group.join(index, laterNeeds);
+}
+
+/** A later app of the same save may have counted as up, and then have given up for lack of this rollout's apps. */
+function resetLaterDelays({ scheduler, destination }: Watch, { batch, firstSave }: Rollout): void {
+  for (const { plan, phase, save, sent } of listAttempts(scheduler.schedule))
+    if (phase === 'done' && sent && save >= firstSave && plan.batch.index > batch.index)
+      // Marathon refuses this for an app that doesn't wait for a launch.
+      void destination.marathon.resetDelay(plan.id).catch(fallBackTo(undefined));
 }
 
 /** The schedule learns of a rollout's stages from its events. */

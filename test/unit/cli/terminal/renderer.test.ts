@@ -63,7 +63,8 @@ it('leaves nothing of more steps than the window has rows, or of wide characters
   const { progress, readRows, close } = openWindow({ rows: 5 });
   for (let line = 0; line < 7; line++) progress.note(`line ${line}`);
   for (const step of progress.steps([...'abcdefghij'])) step.update('構築'.repeat(40));
-  for (let frame = 0; frame < 3; frame++) expect(await readRows()).toHaveLength(7 + 4);
+  for (let frame = 0; frame < 3; frame++)
+    expect((await readRows()).slice(7).join('')).toMatch(/^(\*[^*]+){3}… and 7 more lines$/);
   close();
   expect(await readRows()).toEqual(Array.from({ length: 7 }, (_, line) => `line ${line}`));
 });

@@ -10,14 +10,17 @@ interface Project {
   names?: Record<string, string[]>;
   jobs?: string[];
   lockedIds?: string[][];
+  crowdedIds?: string[];
   steps?: Record<string, 'none' | 'create' | 'remove'>;
 }
 
-function plan({ files, names = {}, jobs = [], lockedIds = [], steps }: Project, isInTurn = false) {
+function plan({ files, names = {}, jobs = [], lockedIds = [], crowdedIds, steps }: Project, isInTurn = false) {
   const definitions = files.map((file) => toDefinitions('file', typeof file === 'string' ? { id: file } : file));
   return buildRequest(definitions, {
     prepare: jobs.map((app) => ({ app, run: 'migrate' })),
-    facts: isInTurn ? undefined : { namedIds: new Map(Object.entries(names)), lockedIds },
+    facts: isInTurn
+      ? undefined
+      : { namedIds: new Map(Object.entries(names)), lockedIds, crowdedIds: new Set(crowdedIds) },
     ...(steps && { steps: Object.entries(steps).map(([id, change]) => ({ id, change })) }),
   });
 }
@@ -101,6 +104,11 @@ it.each<[string, Project, string[]]>([
     ['/db', '/web', '/metrics: /web prepared'],
   ],
   [
+    'leaves the room to an earlier app that may not fit otherwise',
+    { files: ['/db', { id: '/big', dependencies: ['/db'] }, '/small'], crowdedIds: ['/big'] },
+    ['/db', '/big: /db up', '/small: /big stored'],
+  ],
+  [
     'lets a job wait for a new volume, which would make it due',
     { files: [withVolume('/db'), '/web'], jobs: ['/web'] },
     ['/db', '/web: /db up'],
@@ -144,4 +152,13 @@ it('`diff` says what waits for what', () => {
   ]);
   expect(describeOrder(plan(project, true))).toEqual(['In turn: /api → /db → /web → /worker']);
   expect(describeOrder(plan({ files: ['/a', '/b'] }))).toEqual([]);
+});
+
+it('lets an app crash while a later one starts only if it names that, or has followed it in the list', () => {
+  const { batches } = plan({
+    files: ['/api', '/x', '/db', '/y'],
+    names: { '/api': ['/db'], '/db': ['/y'], '/y': ['/db'] },
+  });
+  const needs = batches.map(({ roots, laterNeeds }) => [roots[0], laterNeeds.map((index) => batches[index]!.roots[0])]);
+  expect(Object.fromEntries(needs)).toEqual({ '/x': ['/api'], '/db': ['/api', '/y'], '/api': [], '/y': [] });
 });

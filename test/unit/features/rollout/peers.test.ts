@@ -1,8 +1,9 @@
 import { beforeEach, expect, it, vi } from 'vitest';
 import { createPeerGroup } from '../../../../src/features/rollout/peers.ts';
+import { timeoutUnderTest } from '../../../support/deadline.ts';
 import { holdTime } from '../../../support/fake-time.ts';
 
-const timeoutMs = 10_000;
+const timeoutMs = timeoutUnderTest(10_000);
 const [progressing, hopeless, unplaced] = [
   { isHopeless: false, needsCapacity: false },
   { isHopeless: true, needsCapacity: false },
@@ -14,7 +15,7 @@ beforeEach(holdTime);
 function startTwo() {
   const group = createPeerGroup();
   const deadline = performance.now() + timeoutMs;
-  const [first, second] = [group.join(0), group.join(1)];
+  const [first, second] = [group.join(0, [1]), group.join(1)];
   for (const peer of [first, second]) peer.beginWait(() => deadline);
   const countMsLeft = (peer: typeof first) => deadline + peer.countExcusedMs() - performance.now();
   return { first, second, countMsLeft };
@@ -47,9 +48,9 @@ it("doesn't time out while an earlier one may succeed", () => {
 it('lets no two hopeless deployments excuse each other', () => {
   const { first, second } = startTwo();
   first.recordCheck(hopeless);
-  expect(first.readExcuses().isAnotherActive).toBe(true);
+  expect(first.readExcuses().isNeededActive).toBe(true);
   second.recordCheck(hopeless);
-  expect([first, second].map((peer) => peer.readExcuses().isAnotherActive)).toEqual([false, false]);
+  expect([first, second].map((peer) => peer.readExcuses().isNeededActive)).toEqual([false, false]);
 });
 
 it.each([
@@ -67,8 +68,16 @@ it('takes no job that waits for earlier deployments for a reason to wait', async
   const { first, second } = startTwo();
   const wait = Promise.withResolvers<void>();
   const idle = second.whileIdle(wait.promise);
-  expect(first.readExcuses().isAnotherActive).toBe(false);
+  expect(first.readExcuses().isNeededActive).toBe(false);
   wait.resolve();
   await idle;
-  expect(first.readExcuses().isAnotherActive).toBe(true);
+  expect(first.readExcuses().isNeededActive).toBe(true);
+});
+
+it("isn't excused by a later deployment that it has no reason to need", () => {
+  const group = createPeerGroup();
+  const [first, second] = [group.join(0), group.join(1)];
+  expect(first.readExcuses().isNeededActive).toBe(false);
+  second.leave(true);
+  expect(first.readLastSuccess()).toBeUndefined();
 });
