@@ -54,7 +54,7 @@ export interface UpResult extends OpenCluster {
   outcome: 'created' | 'changed' | 'repaired' | 'unchanged';
   /** What existed before this command, which `undoUp` must not remove. */
   existing: ExistingState;
-  /** How long the command took, without the time for pulling images and the wait for `concurrentWork`. */
+  /** How long the command took, without the time for pulling images. */
   seconds: number;
   /** How much of that time nodes took to stop, which counts towards no timeout. */
   stopSeconds: number;
@@ -115,10 +115,7 @@ async function planAndStart(run: UpRun): Promise<UpResult> {
     () => startAndWaitUntilReady(run, cluster, startup),
   ]);
   warnOfMissedVolumes(run.context.progress, cluster.record);
-  const { startedMs, pullSeconds } = run.timings;
-  const seconds = Math.round(performance.now() - startedMs - pullSeconds * 1000) / 1000;
-  await run.options.concurrentWork;
-  return markClusterUp(run, cluster, startup, seconds);
+  return markClusterUp(run, cluster, startup);
 }
 
 function warnOfRiskySettings({ context }: UpRun, { record: { config, plan } }: PlannedCluster): void {
@@ -155,13 +152,9 @@ async function prepareConsoleForWindows(
 }
 
 /** Stores that the cluster is ready, and builds the result of `up`. */
-async function markClusterUp(
-  run: UpRun,
-  cluster: PlannedCluster,
-  startup: Startup,
-  seconds: number,
-): Promise<UpResult> {
-  const { stopSeconds } = run.timings;
+async function markClusterUp(run: UpRun, cluster: PlannedCluster, startup: Startup): Promise<UpResult> {
+  const { startedMs, pullSeconds, stopSeconds } = run.timings;
+  const seconds = Math.round(performance.now() - startedMs - pullSeconds * 1000) / 1000;
   const outcome = determineOutcome(run, cluster, startup);
 
   // `hasData` only matters until the cluster is first ready. Of the outdated units, only the deferred ones remain: they

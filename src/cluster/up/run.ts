@@ -21,8 +21,6 @@ export interface UpOptions {
   endsWithJob?: boolean;
   /** Is called when a new cluster's record and folder exist, before anything is started. */
   onRecordCreated?: () => void;
-  /** Work that runs beside the start. The cluster stays locked until it has ended, and its failure is that of `up`. */
-  concurrentWork?: Promise<unknown>;
   /** Is only called if `auto` chooses a new cluster's runtime. */
   findNeeds?: (() => Promise<RuntimeNeeds>) | undefined;
 }

@@ -45,19 +45,19 @@ export function planBatches(
 /**
  * Moves each batch behind the later ones whose addresses it names. The list's order stays if the batch has a job, or if
  * the other one has to wait for it, directly or not. So nothing that follows a job in the list ever precedes it. A batch
- * that may be the database of a job in between stays too.
+ * that may be the database of a later job stays before that too, unless it calls the job's own app.
  */
 function moveBehindNamedBatches(batches: readonly UnorderedBatch[], facts: OrderFacts): readonly UnorderedBatch[] {
   const hasJobs = ({ steps }: UnorderedBatch) => steps.some(({ jobs }) => jobs.length > 0);
-  const mayMove = (from: number, behind: number) =>
-    behind > from &&
-    !hasJobs(batches[from]!) &&
-    !(mayHoldData(batches[from]!) && batches.slice(from + 1, behind).some(hasJobs));
-  const wished = listAddressWaits(batches, facts).map((named, i) => named.filter((index) => mayMove(i, index)));
+  const named = listAddressWaits(batches, facts);
+  const wished = named.map((indexes, i) => (hasJobs(batches[i]!) ? [] : indexes.filter((index) => index > i)));
   if (wished.flat().length === 0) return batches;
   const required = listWaits(batches, facts).map((waits) =>
     waits.flatMap(({ index, isForCapacity }) => (isForCapacity ? [] : index)),
   );
+  const holders = batches.flatMap((batch, i) => (mayHoldData(batch) ? i : []));
+  for (const [i, batch] of batches.entries())
+    if (hasJobs(batch)) required[i]!.push(...holders.filter((index) => index < i && !named[index]!.includes(i)));
   const all = required.map((indexes, i) => [...indexes, ...wished[i]!]);
   const listReached = (start: number) => {
     const reached = new Set([start]);

@@ -1,5 +1,5 @@
-// Loads a project and starts its cluster. A failed build must leave everything as it was, so nodes only start beside the
-// builds if a failure removes them again: the cluster is new, has no kept data, and --keep-failed isn't set.
+// Loads a project and starts its cluster. A failed build must leave an existing cluster as it was, so only the nodes of a new
+// one start beside the builds. That cluster then stays, as after a failed deployment, since others may have used it meanwhile.
 
 import { DevclusterError } from '#support/errors';
 import { type ClusterContext, createClusterContext } from '../../cluster/context.ts';
@@ -13,25 +13,26 @@ import type { Project, ProjectOptions } from './project.ts';
 export type LoadAndStartOptions = UpOptions & Pick<ProjectOptions, 'selection'>;
 
 /**
- * Invalid definitions are reported before anything is started. A failure of the builds stops the start, and vice versa.
- * @throws the first error, once both have ended and cleaned up
+ * Invalid definitions are reported before anything is started, and a failed start stops the builds.
+ * @returns once both have ended; `project` rejects if a build has failed beside the start
  */
 export async function loadAndStart(
   given: OperationContext,
   options: LoadAndStartOptions,
   createContext: (context: OperationContext) => ClusterContext = createClusterContext,
-): Promise<{ project: Project | undefined; started: UpResult; clusterContext: ClusterContext }> {
+): Promise<{ project: Promise<Project | undefined>; started: UpResult; clusterContext: ClusterContext }> {
   const failure = new AbortController();
   const context = { ...given, signal: AbortSignal.any([given.signal, failure.signal]) };
   const clusterContext = createContext(context);
   const accepted = Promise.withResolvers<Pick<Project, 'findNeeds'>>();
   const loading = loadConfiguredProject(context, clusterContext, options, accepted.resolve);
-  const starting = Promise.race([accepted.promise, loading]).then((project) =>
-    up(clusterContext, { ...options, findNeeds: project?.findNeeds, concurrentWork: loading }),
-  );
-  await Promise.all([loading, starting].map((work) => work.catch((error: unknown) => failure.abort(error))));
-  failure.signal.throwIfAborted();
-  return { project: await loading, started: await starting, clusterContext };
+  const start = async () => {
+    const project = await Promise.race([accepted.promise, loading]);
+    return up(clusterContext, { ...options, findNeeds: project?.findNeeds });
+  };
+  const starting = start();
+  await Promise.allSettled([loading, starting.catch((error: unknown) => failure.abort(error))]);
+  return { project: loading, started: await starting, clusterContext };
 }
 
 /**
@@ -41,7 +42,7 @@ export async function loadAndStart(
 async function loadConfiguredProject(
   context: OperationContext,
   clusterContext: ClusterContext,
-  { loaded, keepFailed, selection }: LoadAndStartOptions,
+  { loaded, selection }: LoadAndStartOptions,
   startEarly: ProjectOptions['onAccepted'],
 ): Promise<Project | undefined> {
   const { config, file } = loaded;
@@ -61,7 +62,7 @@ async function loadConfiguredProject(
   if (stored?.runtime === 'process' && wouldTunnel(config, docker)) return load(false);
   // No image is built in a daemon that `up` is going to refuse.
   const refusal = await findRemoteEngineError(clusterContext, loaded, stored);
-  if (!refusal) return load(true, stored || keepFailed ? undefined : startEarly);
+  if (!refusal) return load(true, stored ? undefined : startEarly);
   return load(false).catch((error: unknown) => {
     throw error instanceof DevclusterError && error.code === 'NO_CONTAINERS' ? refusal : error;
   });

@@ -77,7 +77,7 @@ export async function bringUp(
     if (!isRetry) await copyMainCheckoutSecrets(phase);
     if (!loaded.isRecorded && !isRetry) await storeSecretsOrWarn(phase);
     await finishInterruptedCommand(context, cluster);
-    const deployed = await (options.wait ? deployWhenUnlocked : deploySamplesAndProject)(phase, project);
+    const deployed = await (options.wait ? deployWhenUnlocked : deploySamplesAndProject)(phase, await project);
     const waitedSeconds = await waitForExistingApps(phase);
     context.signal.throwIfAborted();
     return { ...cluster, seconds: cluster.seconds + waitedSeconds, deployed, plannedIds: phase.plannedIds ?? [] };

@@ -87,13 +87,6 @@ function leaveAgentVolume(...files: string[]): void {
 const slaveInfo = 'meta/slaves/latest/slave.info';
 
 describe('up', () => {
-  it('removes a new cluster whose nodes are ready if the work beside their start has failed', async () => {
-    const concurrentWork = Promise.reject(new Error('the build has failed'));
-    concurrentWork.catch(() => {});
-    await expect(bringUp({ nodes: 1 }, { concurrentWork })).rejects.toThrow('the build has failed');
-    expect([runtime.calls.slice(-2), await record()]).toEqual([['start node-1', 'remove test'], undefined]);
-  });
-
   it('starts local processes again for their data if the record is lost, although Docker runs', async () => {
     context.detectDocker = async () => ({ available: true, version: '28', traits: {}, images: new Set() }) as never;
     createAgentFolder(defaultAgentFolder(context.records.paths.cluster('test').node('node-1').dataDir)).addVolume(

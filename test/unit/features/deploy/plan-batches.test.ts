@@ -109,6 +109,24 @@ it.each<[string, Project, string[]]>([
     ['/db', '/big: /db up', '/small: /big stored'],
   ],
   [
+    'moves no app with data past a job for the address in one that it needs',
+    {
+      files: [
+        '/x',
+        {
+          id: '/db',
+          dependencies: ['/x'],
+          container: { type: 'DOCKER', volumes: [{ containerPath: '/rows', hostPath: '/srv/rows', mode: 'RW' }] },
+        },
+        '/web',
+        '/y',
+      ],
+      jobs: ['/web'],
+      names: { '/x': ['/y'] },
+    },
+    ['/x', '/db: /x up', '/web', '/y: /web prepared'],
+  ],
+  [
     'lets a job wait for a new volume, which would make it due',
     { files: [withVolume('/db'), '/web'], jobs: ['/web'] },
     ['/db', '/web: /db up'],

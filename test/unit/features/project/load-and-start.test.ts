@@ -49,10 +49,10 @@ async function createProject({ app = {}, build = {}, settings = {} } = {}) {
     detectDocker: async () => detection,
     probe: fakeProbe(() => plan!),
   });
-  const start = async (keepFailed = false) => {
+  const start = async () => {
     const loaded = await loadConfig({ cwd: docker.folder, env: {}, flags: {} });
     const context = { cwd: docker.folder, env, progress, signal: interrupt.signal };
-    return loadAndStart(context, { loaded, keepFailed, wait: false }, createContext);
+    return loadAndStart(context, { loaded, keepFailed: false, wait: false }, createContext);
   };
   /** Makes the build wait, and calls `then` when a node starts during the build. */
   const holdBuild = (then: () => void) => {
@@ -73,12 +73,12 @@ it("builds the images while a new cluster's nodes start", async () => {
   expect(buildEnds).toEqual(['done']);
 });
 
-it('removes the new cluster if a build fails', async () => {
-  const { start, set, holdBuild, releaseBuild, runtime, records } = await createProject();
+it('keeps the new cluster if a build fails, since another command may have stored data in it', async () => {
+  const { start, set, holdBuild, releaseBuild, records } = await createProject();
   set('offline');
   holdBuild(releaseBuild);
-  await expect(start()).rejects.toMatchObject({ code: 'IMAGE_BUILD_FAILED' });
-  expect([runtime.calls.at(-1), await records.names()]).toEqual(['remove test', []]);
+  await expect((await start()).project).rejects.toMatchObject({ code: 'IMAGE_BUILD_FAILED' });
+  expect(await records.names()).toEqual(['test']);
 });
 
 it('stops the builds if a node fails', async () => {
@@ -114,12 +114,5 @@ it("doesn't touch an existing cluster if a build fails", async () => {
   set('offline');
   runtime.calls.length = 0;
   await expect(start()).rejects.toMatchObject({ code: 'IMAGE_BUILD_FAILED' });
-  expect(runtime.calls).toEqual([]);
-});
-
-it('leaves no cluster for --keep-failed to keep if a build fails', async () => {
-  const { start, set, runtime } = await createProject();
-  set('offline');
-  await expect(start(true)).rejects.toMatchObject({ code: 'IMAGE_BUILD_FAILED' });
   expect(runtime.calls).toEqual([]);
 });
