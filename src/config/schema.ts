@@ -198,6 +198,10 @@ const preparation = z.strictObject({
     ),
     "Hosts outside this cluster that this command may reach. The name of a secret's variable or file stands for the hosts in it",
   ),
+  onSave: optionalKey(
+    z.boolean(),
+    'Whether a save under deploy --watch runs it too, as a compiler should. By default, it only runs at the start, and on the key p',
+  ),
 });
 
 const maxAllowedHosts = 1000;

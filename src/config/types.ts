@@ -153,6 +153,8 @@ export interface Preparation {
   run: string | readonly string[];
   /** Outside hosts that this command may reach. The name of a secret's variable or file stands for the hosts in it. */
   allow?: readonly string[] | undefined;
+  /** Whether a save under `deploy --watch` runs it too. That suits a compiler, but no migration. */
+  onSave?: boolean | undefined;
 }
 
 /** An image that is built from this checkout, and replaces the image that these apps name. */

@@ -95,8 +95,6 @@ describe.skipIf(none)('deploy --watch in Docker', () => {
   it('follows the sources, the Dockerfile and the settings of `build`, but not its output', async ({
     onTestFinished,
   }) => {
-    // In a strict cluster, a save waits for a stopping task, since Marathon 1.11 would stop a healthy one in its place.
-    writeFileSync(join(workspace.folder, 'devcluster.yml'), 'strict: false\n');
     await workspace.spawn('up', '--json').json();
     write('marathon.json', JSON.stringify(app));
     write('devcluster.yml', config('-a'));

@@ -4,11 +4,12 @@ import { basename, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { hashJson } from '../../src/features/builds/build-inputs.ts';
 import { until } from '../support/eventually.ts';
+import { noTerminal, openTerminal } from '../support/terminal.ts';
 import { commitAndAddWorktrees, noGit, runGit } from '../support/worktrees.ts';
 import { removeApps } from './cleanup.ts';
 import { createHealthChecks } from './health-checks.ts';
 import { volumeApp } from './volume-apps.ts';
-import { createWorkspace, processesNaming, type Workspace } from './workspace.ts';
+import { bin, createWorkspace, processesNaming, type Workspace } from './workspace.ts';
 
 let workspace: Workspace;
 let marathon: string;
@@ -34,12 +35,12 @@ const defineApp = (id: string, fields: object = {}) => ({
 });
 
 /** Creates a project whose migration logs the app's variable `V`, and then runs `script`. */
-function createProject(script = 'true') {
+function createProject(script = 'true', item: { onSave?: boolean } = {}) {
   const parent = mkdtempSync(join(workspace.folder, 'p'));
   const [folder, log, id] = [join(parent, 'project'), join(parent, 'log'), `/${basename(parent).toLowerCase()}`];
   const write = (name: string, value: object) => writeFileSync(join(folder, name), JSON.stringify(value));
   const configure = (run: string, app = id) =>
-    write('devcluster.yml', { prepare: [{ app, run: `echo $V >>../log; ${run}` }] });
+    write('devcluster.yml', { prepare: [{ app, run: `echo $V >>../log; ${run}`, ...item }] });
   const save = (env: object) => write('marathon.json', defineApp(id, { env }));
   mkdirSync(folder);
   configure(script);
@@ -107,7 +108,7 @@ describe('prepare', () => {
   );
 
   it.skipIf(noGit)('runs for --prepare, and its own output makes it run only three times under --watch', async () => {
-    const { id, parent, deploy, save, spawn, readLog } = createProject('date +%N > stamp');
+    const { id, parent, deploy, save, spawn, readLog } = createProject('date +%N > stamp', { onSave: true });
     save({ V: '1', CODE: '{{folder}}' });
     commitAndAddWorktrees(join(parent, 'project'));
     const watching = spawn('deploy', '--watch');
@@ -258,8 +259,56 @@ describe('prepare', () => {
     expect([(await ended).code, processesNaming(`job${id}`), await readVersion()]).toEqual([130, [], undefined]);
   });
 
+  it.skipIf(noTerminal())(
+    'runs under --watch at the start and on the key p, and for a save only with `onSave`',
+    async () => {
+      const { id, parent, write, save, deploy, readLog, readVersion } = createProject();
+      const log = (name: string) => `echo ${name}$V >>../log`;
+      const prepare = [
+        { app: id, run: log('compile'), onSave: true },
+        { app: id, run: log('migrate') },
+      ];
+      write('devcluster.yml', { prepare });
+      const options = { cwd: join(parent, 'project'), env: workspace.environment, columns: 200 };
+      const terminal = openTerminal([process.execPath, bin, 'deploy', '--watch'], options);
+      onTestFinished(terminal.kill);
+      await terminal.sees(/Saves skip `echo migrate.*press p.*onSave: true/);
+      await terminal.sees(`deploy ${id} in`);
+      save({ V: '2' });
+      await terminal.sees('saved: marathon.json');
+      expect([await readLog(), await readVersion()]).toEqual(['compile1 migrate1 compile2', '2']);
+      terminal.type('p');
+      await until(readLog, (text) => text === 'compile1 migrate1 compile2 compile2 migrate2');
+      await terminal.sees('no app has changed');
+      save({ V: '3' });
+      await terminal.sees('saved: marathon.json');
+      await deploy();
+      expect(await readLog()).toMatch(/migrate2 compile3 compile3 migrate3$/);
+      terminal.type('\u0003');
+      expect(await terminal.ended).toBe(130);
+    },
+  );
+
+  it("isn't tried again by a save after it has failed at the start of --watch", async () => {
+    const { id, spawn, save, readLog, readVersion } = createProject('exit 1');
+    const watch = spawn('deploy', '--watch');
+    onTestFinished(async () => void (watch.child.kill('SIGINT') && (await watch.ended)));
+    await watch.waitForOutput('It runs again on the key p');
+    save({ V: '2' });
+    await watch.waitForOutput(`✔ deploy ${id}`);
+    expect([await readLog(), await readVersion()]).toEqual(['1', '2']);
+  });
+
+  it('is named by an `up` that has done nothing else', async () => {
+    const { id, write, run } = createProject();
+    write('devcluster.yml', { ...settings, apps: ['marathon.json'] });
+    await run('up', '--json').json();
+    write('devcluster.yml', { ...settings, apps: ['marathon.json'], prepare: [{ app: id, run: 'true' }] });
+    expect((await run('up')).stdout).toContain(`is ready; \`prepare\` of ${id} has run`);
+  });
+
   it('makes a newer save and another command wait', async () => {
-    const { parent, spawn, save, waitForLog, readLog, readVersion } = createProject(untilReleased);
+    const { parent, spawn, save, waitForLog, readLog, readVersion } = createProject(untilReleased, { onSave: true });
     const watch = spawn('deploy', '--watch');
     onTestFinished(async () => void (watch.child.kill('SIGINT') && (await watch.ended)));
     await waitForLog('1');

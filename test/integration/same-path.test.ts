@@ -70,7 +70,7 @@ async function createCheckout(sources: Sources): Promise<Checkout> {
   const containers = [{ name: 'main', resources: { cpus: 0.1, mem: 16 }, exec, healthCheck }];
   write(folder, 'pod/pod.json', JSON.stringify({ id: '/pod', containers }));
   write(folder, '.gitignore', 'dist\nkey\n');
-  const prepare = [{ app: '/web', run: logLaunch(workspace, 'job', 'ran') }];
+  const prepare = [{ app: '/web', run: logLaunch(workspace, 'job', 'ran'), onSave: true }];
   const secrets = { KEY: { file: 'key' } };
   const apps = ['web/apps.json', 'pod/pod.json'];
   write(

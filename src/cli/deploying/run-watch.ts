@@ -21,6 +21,7 @@ import { formatChanges } from './changes-text.ts';
 import { confirmPlan } from './confirm-plan.ts';
 import { confirmChange, needsConfirmation } from './destination.ts';
 import { noteMissingFileEvents } from './file-event-notes.ts';
+import { createJobKey } from './job-key.ts';
 import { createArgumentExplainer } from './named-ids.ts';
 import { createPendingSettingsWarner } from './pending-settings.ts';
 import { readPlanOptions } from './plan-options.ts';
@@ -60,6 +61,7 @@ export async function runWatch(
     output: createOutputPrinter(context, showStatus !== undefined),
     reportSave: createSaveReporter(context, destination),
     reportJob: (app, lastLine) => printStep(context, `prepare ${app}`, lastLine && `(${lastLine.trim()})`),
+    ...createJobKey(context, showStatus !== undefined && destination.cluster !== undefined),
     reportIncident: createIncidentPrinter(context),
     showStatus,
     reportError(error) {

@@ -82,9 +82,12 @@ function listFailingApps(diagnoses: readonly Diagnosis[]): string[] {
   return diagnoses.filter(({ kind }) => kind === 'ended' || kind === 'unhealthy').map(({ app }) => app);
 }
 
-function describeOutcome({ outcome, seconds }: UpResult, hasChangedApps: boolean): string {
+function describeOutcome({ outcome, seconds, preparedIds }: BringUpResult, hasChangedApps: boolean): string {
+  const jobs = `\`prepare\` of ${preparedIds.join(', ')} has run`;
+  const withJobs = hasChangedApps ? `apps were changed, and ${jobs}` : jobs;
+  const withoutJobs = hasChangedApps ? 'only apps were changed' : 'nothing had to be changed';
   if (outcome === 'unchanged')
-    return `is ready; ${hasChangedApps ? 'only apps were changed' : 'nothing had to be changed'} (${seconds.toFixed(2)} s)`;
+    return `is ready; ${preparedIds.length > 0 ? withJobs : withoutJobs} (${seconds.toFixed(2)} s)`;
   return `is ready${outcome === 'created' ? '' : ` (${outcome})`} in ${seconds.toFixed(2)} s`;
 }
 

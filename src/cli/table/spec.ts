@@ -183,6 +183,8 @@ export interface CommandRenderer {
    * can be redrawn has this. The lines must be free of harmful control sequences.
    */
   showStatus?: ((format: (space: LiveSpace) => string[]) => void) | undefined;
+  /** Sets the listener for the keys that are pressed while a status is shown. It is absent if the input is no terminal. */
+  onKey?: ((listener: (key: string) => void) => void) | undefined;
 }
 
 /** The part of the window that a status may take. */

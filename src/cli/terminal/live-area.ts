@@ -4,7 +4,7 @@
  * and a killed process leaves no hidden cursor.
  */
 import type { OutputStream } from '../table/spec.ts';
-import { setEcho } from './echo.ts';
+import { readKeys, setEcho } from './echo.ts';
 import { isInForeground } from './foreground.ts';
 import { truncate } from './width.ts';
 
@@ -23,12 +23,16 @@ interface ShowOptions {
    * since each frame costs time and ends the user's selection.
    */
   isLasting: boolean;
+  /** Receives the keys that are pressed while lasting lines are shown in the foreground. */
+  onKey?: ((key: string) => void) | undefined;
 }
 
 export interface Terminal {
   /** Tells whether this process is its terminal's foreground job. */
   isInForeground(): boolean;
   setEcho(isOn: boolean): void;
+  /** @returns a function that stops reading */
+  readKeys(listener: (key: string) => void): () => void;
   /** @returns a function that removes the listener */
   onResize(listener: () => void): () => void;
 }
@@ -49,12 +53,13 @@ const overflowRow = '\u001b[999C ';
 
 export function createLiveArea(
   stream: OutputStream,
-  terminal: Terminal = { isInForeground, setEcho, onResize },
+  terminal: Terminal = { isInForeground, setEcho, readKeys, onResize },
 ): LiveArea {
   let shown: (ShowOptions & { render(frame: number): string[] }) | undefined;
   let timer: { intervalMs: number; handle: NodeJS.Timeout } | undefined;
   let pendingDraw: NodeJS.Immediate | undefined;
   let stopListening: (() => void) | undefined;
+  let stopReading: (() => void) | undefined;
   let isEchoHidden = false;
   let frame = 0;
   /** The text of the frame that is on the screen. */
@@ -72,6 +77,12 @@ export function createLiveArea(
     // An echoed Enter would move the cursor past the first lines, which could then no longer be erased.
     if (!isEchoHidden) terminal.setEcho(false);
     isEchoHidden = true;
+    if (shown?.onKey) stopReading ??= terminal.readKeys((key) => shown?.onKey?.(key));
+  };
+  /** A job that reads in the background is stopped, and would take the shell's keys. */
+  const releaseKeys = () => {
+    stopReading?.();
+    stopReading = undefined;
   };
   const draw = (isForced: boolean) => {
     mayDraw ??= terminal.isInForeground();
@@ -94,6 +105,7 @@ export function createLiveArea(
   };
   const suspend = () => {
     erase();
+    releaseKeys();
     // The shell may have the terminal already, so the modes are left to it.
     isEchoHidden = false;
     mayDraw = undefined;
@@ -108,6 +120,7 @@ export function createLiveArea(
     process.off('exit', erase).off('SIGTSTP', suspend);
     stopListening?.();
     stopListening = undefined;
+    releaseKeys();
     if (isEchoHidden) terminal.setEcho(true);
     isEchoHidden = false;
     erase();

@@ -1,6 +1,7 @@
 // The one owner of a command's terminal. It keeps all printed text apart from the spinners of the running steps.
 // listr2's default renderer doesn't fit: it erases by counting rows, which goes wrong when the window is resized, and
 // it holds back all other output while it draws, which `--watch` can't afford.
+import { isatty } from 'node:tty';
 import type { Progress, Step } from '#support/logging/progress';
 import type { Variables } from '#support/processes/variables';
 import { sanitizeForTerminal } from '#support/text/terminal-text';
@@ -39,6 +40,7 @@ export function createRenderer(
   const hasSpinners = !options.quiet && canRedrawSteps(io);
   const listLiveTexts = () => [...liveTexts].map(({ text }) => text);
   let formatStatus: ((space: LiveSpace) => string[]) | undefined;
+  let onKey: ((key: string) => void) | undefined;
   const render = (frame: number) => {
     if (!hasSpinners || heldWrites) return [];
     const stepLines = [...running].map((step) => formatRunningStep(step, frame, options));
@@ -49,7 +51,8 @@ export function createRenderer(
     const space = measureStatusSpace(io.stderr);
     return [...limitRows([...condenseSteps(stepLines), ...textLines], space.rows), ...formatStatus(space)];
   };
-  const redraw = () => area.show(render, { isAnimated: running.size > 0, isLasting: formatStatus !== undefined });
+  const redraw = () =>
+    area.show(render, { isAnimated: running.size > 0, isLasting: formatStatus !== undefined, onKey });
   const showStatus = (format: typeof formatStatus) => {
     formatStatus = format;
     redraw();
@@ -96,6 +99,7 @@ export function createRenderer(
     stderr,
     style: options.style,
     showStatus: hasSpinners ? showStatus : undefined,
+    onKey: hasSpinners && isatty(0) ? (listener) => void (onKey = listener) : undefined,
     progress: {
       ...lines,
       isTerminal: io.stderr.isTTY === true,

@@ -151,6 +151,8 @@ export interface DeployRequest {
 
 export interface DefinitionsOptions extends DeployOptions {
   watch?: DefinitionsWatcher | undefined;
+  /** Is called with each app whose jobs of `prepare` have run. */
+  onPrepared?: ((id: string) => void) | undefined;
   /** If the user was asked, a group may only remove these apps and pods. */
   confirmedRemovals?: ReadonlySet<string> | undefined;
 }

@@ -1,10 +1,8 @@
 // Compares the resources and ports that an app needs with those that the nodes have.
+import type { PortDemand } from '#protocols/marathon/fixed-ports';
 import type { PodStatus } from '#protocols/marathon/pods';
 import type { AppInfo } from '#protocols/marathon/types';
 import type { Amounts } from '#protocols/mesos/types';
-
-/** What determines an app's ports on its node. */
-export type PortDemand = Partial<Pick<AppInfo, 'container' | 'portDefinitions' | 'requirePorts'>>;
 
 /** The resources that an app needs on a node. */
 export type Demand = Pick<AppInfo, 'cpus' | 'mem' | 'disk' | 'gpus' | 'role'> &
@@ -80,13 +78,6 @@ export function describeResourceShortage(demand: Amounts, nodes: readonly Amount
       .join(' and ')} on one node, no node has all of it${suffix}`;
   const most = Math.max(...nodes.map((node) => node[scarceResource] ?? 0));
   return `needs ${amount(scarceResource)}, no node has more than ${Math.round(most * 100) / 100}${suffix}`;
-}
-
-/** Lists the fixed host ports that each instance of an app needs. */
-export function fixedPorts({ container, portDefinitions = [], requirePorts }: PortDemand): number[] {
-  const mapped = (container?.portMappings ?? []).map(({ hostPort = 0 }) => hostPort);
-  const own = requirePorts ? portDefinitions.map(({ port }) => port) : [];
-  return [...mapped, ...own].filter((port) => port !== 0);
 }
 
 /**

@@ -1,6 +1,7 @@
 // Explains why apps and pods don't run, for `status`, `apps`, `deploy` and the console. It finds each cause in
 // Marathon's responses, adds evidence from Mesos, and puts the result into one sentence.
 
+import { listFixedHostPorts } from '#protocols/marathon/fixed-ports';
 import type { AppInfo } from '#protocols/marathon/types';
 import { definitionOf, isPodStatus, listInstances, type Workload } from '#protocols/marathon/workload';
 import { maskMessages } from '#support/secrets/message-fields';
@@ -10,7 +11,6 @@ import {
   demandOfPod,
   describePortShortage,
   describeResourceShortage,
-  fixedPorts,
   type NodeCapacity,
 } from './capacity.ts';
 import { type Cause, findAppCause, type MarathonResponses, type StartingCause, type UnreachableNode } from './cause.ts';
@@ -183,7 +183,7 @@ async function addShortage(
 ): Promise<Cause> {
   const totals = nodes.map(({ total }) => total);
   const resourceShortage = describeResourceShortage(demand, totals);
-  const portShortage = resourceShortage ? undefined : describePortShortage(fixedPorts(demand), nodes);
+  const portShortage = resourceShortage ? undefined : describePortShortage(listFixedHostPorts(demand), nodes);
   const absent = await evidence.nodes?.absent();
   const blamesRole = cause.reasons.some(({ reason }) => reason === 'UnfulfilledRole');
   const freeResources = nodes.map(({ free }) => free);

@@ -1,9 +1,10 @@
+import { listFixedHostPorts } from '#protocols/marathon/fixed-ports';
 import type { AppInfo, DeclinedOfferStep } from '#protocols/marathon/types';
 import { adaptCommands } from '#support/command-lines';
 import { dropOutdatedLines, summarizeEnd } from '#support/text/error-line';
 import type { ErrorSummary } from '#support/text/stack-trace';
 import { type BlockedName, describeBlockedLookup } from './blocked.ts';
-import { type Demand, fixedPorts } from './capacity.ts';
+import type { Demand } from './capacity.ts';
 import type { Cause, StartingCause, UnreachableNode } from './cause.ts';
 import { describeCheckFailure } from './check-failure.ts';
 import type { Observation } from './observation.ts';
@@ -170,7 +171,7 @@ function describeDeclineReason(app: Demand, { reason }: DeclinedOfferStep): stri
 }
 
 function portsOf(app: Demand): string {
-  const ports = fixedPorts(app);
+  const ports = listFixedHostPorts(app);
   return ports.length === 0 ? 'enough ports' : `port ${ports.join(' and ')}`;
 }
 

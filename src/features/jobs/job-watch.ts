@@ -1,10 +1,15 @@
-// What one `deploy --watch` knows about the files that the jobs of `prepare` write. It isn't stored, since it is a guess.
+// What one `deploy --watch` knows about the jobs of `prepare`. Which files they write isn't stored, since it is a guess.
 import { lstatSync } from 'node:fs';
 import { join } from 'node:path';
 import { valueOr } from '#support/errors';
 import { type FileStates, guessJobOutput, listChangedFiles } from './internal/job-written-files.ts';
 
 export interface JobWatch {
+  /**
+   * The apps whose jobs the user has asked for, by starting the command or with a key. A save only runs the jobs with
+   * `onSave`, since a migration may still be half written. An app leaves the set when its jobs begin, or aren't due.
+   */
+  requestedIds: Set<string>;
   /** Is told of each success, with the last line of the jobs' output. */
   reportSuccess(app: string, lastLine: string | undefined): void;
   /** Is told the files of a project's folder before and after a successful run of an app's jobs. */
@@ -20,6 +25,7 @@ export function createJobWatch(warn: (text: string) => void, reportSuccess: JobW
   const outputTimes = new Map<string, number | undefined>();
   const readTime = (file: string) => valueOr(() => lstatSync(file).mtimeMs, undefined);
   return {
+    requestedIds: new Set(),
     reportSuccess,
     recordRun(app, { folder, before, after }) {
       const changes = [...(histories.get(app)?.changes.slice(-2) ?? []), listChangedFiles(before, after)];

@@ -17,16 +17,16 @@ import type { Batch } from '../definitions/deployment-order.ts';
 import { folderOf, type LocalSettings } from '../definitions/local-settings.ts';
 import { withAppLock } from '../targets/app-lock.ts';
 import type { ClusterDestination } from '../targets/destination.ts';
-import { createAppJob } from './app-job.ts';
+import { type AppJob, createAppJob } from './app-job.ts';
 import { assertNoOutsideDatabase } from './database-guard.ts';
 import type { FileStates } from './internal/job-written-files.ts';
 import { waitForOrphanedJobs } from './internal/orphaned-jobs.ts';
 import { isDue } from './internal/prepare-due.ts';
-import { createInputs, selectDependencies } from './internal/prepare-inputs.ts';
+import { createInputs, type PrepareInputs, selectDependencies } from './internal/prepare-inputs.ts';
 import { runPrepareJob } from './internal/prepare-job.ts';
 import type { JobWatch } from './job-watch.ts';
 import { assertNoSiblingEntry } from './other-cluster-guard.ts';
-import { openPrepareRecord } from './prepare-record.ts';
+import { openPrepareRecord, type PrepareRecord } from './prepare-record.ts';
 import { warnOfAmbiguousFiles, warnOfMissingVolumes } from './prepare-warnings.ts';
 
 export interface PrepareOptions {
@@ -41,11 +41,35 @@ export interface PrepareOptions {
   /** The apps that get new tasks from the same source. */
   sameSourceIds?: readonly string[] | undefined;
   jobWatch?: JobWatch | undefined;
+  onPrepared?: ((id: string) => void) | undefined;
   /** Due jobs wait for the command's earlier batches, which may have their database. */
   turn: { mayRunJobs(): boolean; waitToRunJobs(): Promise<void> };
 }
 
 const pauses = { firstMs: 250, factor: 1 };
+
+/** The jobs of one app, with what decides whether they are due. */
+interface AppJobs {
+  id: string;
+  /** The items that may run now, and their commands and jobs. */
+  items: Preparation[];
+  commands: Preparation['run'][];
+  jobs: AppJob[];
+  /** The commands of all its items, if a save leaves some out. */
+  allCommands: Preparation['run'][] | undefined;
+  inputs: PrepareInputs;
+  record: PrepareRecord;
+}
+
+/** What the steps for one app share. */
+interface PrepareRun extends AppJobs {
+  context: OperationContext;
+  destination: ClusterDestination;
+  batch: Batch;
+  options: PrepareOptions;
+  folder: string;
+  commandSeconds: number;
+}
 
 /** Runs the jobs that are due for the apps of one deployment. */
 export async function prepareApps(
@@ -54,83 +78,141 @@ export async function prepareApps(
   batch: Batch,
   options: PrepareOptions,
 ): Promise<void> {
-  const { forcedJobs, jobWatch, turn } = options;
-  const commandSeconds = options.local.timeouts?.command ?? defaultCommandSeconds;
-  const folder = folderOf(context, options.local);
-  for (const { id, items, commands, jobs, record, inputs } of iterateAppJobs(context, destination, batch, options)) {
-    if (jobs[0]!.startsInFolder) warnOfOtherCheckout(context, options.local, `\`prepare\` of ${id} runs from`);
-    const runJobs = async (step: StepHandle) => {
-      await waitForOrphanedJobs(context, destination, { id, step, commandSeconds });
-      await waitForDependencies(context, destination, { id, batch, step, ...options });
-      for (const [i, job] of jobs.entries()) {
-        await assertNoOutsideDatabase(context, destination, job, items[i]!.allow);
-        await assertNoSiblingEntry(context, destination, job, items[i]!.allow);
-      }
-      warnOfMissingVolumes(context, jobs[0]!.app);
-      warnOfAmbiguousFiles(context, jobs, folder);
-      context.signal.throwIfAborted();
-      // Data that is replaced and files that are saved while the jobs run may have missed them.
-      const filesBefore = await inputs.readFiles();
-      const state = await inputs.readState(await inputs.fetchData(), filesBefore);
-      await record.recordStart();
-      let lastLine: string | undefined;
-      for (const [i, job] of jobs.entries()) {
-        const title = [commands[i]].flat().join(' ');
-        lastLine =
-          (await runPrepareJob(context, destination, job, { ...options, title, commandSeconds, step })) ?? lastLine;
-      }
-      jobWatch?.reportSuccess(id, lastLine);
-      const after = filesBefore && (await inputs.readFiles());
-      const finalState = after ? inputs.addOutput(state, filesBefore, after) : state;
-      await record.recordSuccess(commands, finalState);
-      // `deploy --watch` needn't guess at output that is recorded.
-      if (after) jobWatch?.recordRun(id, { folder, before: finalState === state ? filesBefore : after, after });
-    };
-    const hasOnlyOutputChanged = (files: FileStates) => jobWatch?.hasOnlyOutputChanged(id, folder, files);
-    const lock = { id, command: 'its `prepare`', timeoutSeconds: commandSeconds };
-    /** @returns false if the jobs are due, but may not run yet */
-    const runIfDue = (mayRun: boolean) =>
-      withAppLock(context, destination, lock, async () => {
-        const areDue = forcedJobs?.has(id) || (await isDue(record, commands, inputs, hasOnlyOutputChanged));
-        if (!areDue)
-          context.progress.detail(`prepare ${id} is skipped, since nothing has changed; \`deploy --prepare\` runs it`);
-        else if (mayRun) await runStep(context.progress, `prepare ${id}`, runJobs);
-        return mayRun || !areDue;
-      });
+  const { local, turn } = options;
+  const commandSeconds = local.timeouts?.command ?? defaultCommandSeconds;
+  for (const appJobs of iterateAppJobs(context, destination, batch, options)) {
+    const run = { ...appJobs, context, destination, batch, options, commandSeconds, folder: folderOf(context, local) };
+    if (run.jobs[0]!.startsInFolder) warnOfOtherCheckout(context, local, `\`prepare\` of ${run.id} runs from`);
     // The lock isn't held during the wait, so another command may run the jobs meanwhile.
-    if (!(await runIfDue(turn.mayRunJobs()))) {
+    if (!(await runIfDue(run, turn.mayRunJobs()))) {
       await turn.waitToRunJobs();
       context.signal.throwIfAborted();
-      await runIfDue(true);
+      await runIfDue(run, true);
     }
     context.signal.throwIfAborted();
   }
 }
 
-/** Yields the jobs of each app in the batch, with what decides whether they are due. */
+/** @returns false if the jobs are due, but may not run yet */
+function runIfDue(run: PrepareRun, mayRun: boolean): Promise<boolean> {
+  const { context, destination, id, commandSeconds } = run;
+  const lock = { id, command: 'its `prepare`', timeoutSeconds: commandSeconds };
+  return withAppLock(context, destination, lock, async () => {
+    if (await areJobsDue(run)) {
+      if (mayRun) await runStep(context.progress, `prepare ${id}`, (step) => runJobs(run, step));
+      return mayRun;
+    }
+    settleRequest(run);
+    context.progress.detail(`prepare ${id} is skipped, since nothing has changed; \`deploy --prepare\` runs it`);
+    return true;
+  });
+}
+
+/** The record is that of the last run, which had either all jobs or only those of a save. */
+async function areJobsDue({
+  id,
+  commands,
+  allCommands,
+  record,
+  inputs,
+  folder,
+  options,
+}: PrepareRun): Promise<boolean> {
+  if (options.forcedJobs?.has(id)) return true;
+  const hasOnlyOutputChanged = (files: FileStates) => options.jobWatch?.hasOnlyOutputChanged(id, folder, files);
+  if (!(await isDue(record, commands, inputs, hasOnlyOutputChanged))) return false;
+  return !allCommands || isDue(record, allCommands, inputs, hasOnlyOutputChanged);
+}
+
+/** From now on, `deploy --watch` only runs the jobs of a save, until the user asks again. */
+function settleRequest({ id, allCommands, options }: PrepareRun): void {
+  if (!allCommands) options.jobWatch?.requestedIds.delete(id);
+}
+
+async function runJobs(run: PrepareRun, step: StepHandle): Promise<void> {
+  const { context, destination, batch, options, id, items, commands, jobs, inputs, record, folder, commandSeconds } =
+    run;
+  const { jobWatch } = options;
+  await waitForOrphanedJobs(context, destination, { id, step, commandSeconds });
+  await waitForDependencies(context, destination, { id, batch, step, ...options });
+  for (const [i, job] of jobs.entries()) {
+    await assertNoOutsideDatabase(context, destination, job, items[i]!.allow);
+    await assertNoSiblingEntry(context, destination, job, items[i]!.allow);
+  }
+  warnOfMissingVolumes(context, jobs[0]!.app);
+  warnOfAmbiguousFiles(context, jobs, folder);
+  context.signal.throwIfAborted();
+  // Data that is replaced and files that are saved while the jobs run may have missed them.
+  const filesBefore = await inputs.readFiles();
+  const state = await inputs.readState(await inputs.fetchData(), filesBefore);
+  await record.recordStart();
+  settleRequest(run);
+  let lastLine: string | undefined;
+  for (const [i, job] of jobs.entries()) {
+    const texts = {
+      title: [commands[i]].flat().join(' '),
+      nextRun: describeNextRun(items[i]!, jobWatch !== undefined),
+    };
+    lastLine =
+      (await runPrepareJob(context, destination, job, { ...options, ...texts, commandSeconds, step })) ?? lastLine;
+  }
+  jobWatch?.reportSuccess(id, lastLine);
+  const after = filesBefore && (await inputs.readFiles());
+  const finalState = after ? inputs.addOutput(state, filesBefore, after) : state;
+  await record.recordSuccess(commands, finalState);
+  options.onPrepared?.(id);
+  // `deploy --watch` needn't guess at output that is recorded.
+  if (after) jobWatch?.recordRun(id, { folder, before: finalState === state ? filesBefore : after, after });
+}
+
+/** Yields the jobs of each app in the batch. */
 function* iterateAppJobs(
   context: OperationContext,
   destination: ClusterDestination,
   batch: Batch,
-  { local, keptIds, sameSourceIds }: PrepareOptions,
-) {
+  { local, keptIds, sameSourceIds, jobWatch }: PrepareOptions,
+): Generator<AppJobs> {
   const { prepare = [] } = local;
   const definitions = new Map(allApps(batch).map(({ id, definition }) => [id, { ...definition, id }]));
   const folder = folderOf(context, local);
   for (const id of new Set(prepare.map(({ app }) => toAbsoluteId(app)).filter((app) => definitions.has(app)))) {
     const definition = definitions.get(id)!;
-    const items = prepare.filter(({ app }) => toAbsoluteId(app) === id);
-    const commands = items.map(({ run }) => run);
+    const allItems = prepare.filter(({ app }) => toAbsoluteId(app) === id);
+    const items = jobWatch?.requestedIds.has(id) === false ? allItems.filter(({ onSave }) => onSave) : allItems;
+    if (items.length === 0) continue;
+    const [commands, allCommands] = [items.map(({ run }) => run), allItems.map(({ run }) => run)];
     const jobs = commands.map((run) =>
       createAppJob(destination, definition, { command: toCommand(run), env: [], folder }),
     );
     const { startsInFolder } = jobs[0]!;
     const isKept = keptIds?.includes(id) === true;
     const hasSameSource = sameSourceIds?.includes(id) === true;
-    const app = { definition, batch, folder, startsInFolder, isKept, hasSameSource, commands: commands.map(toCommand) };
+    const app = {
+      definition,
+      batch,
+      folder,
+      startsInFolder,
+      isKept,
+      hasSameSource,
+      commands: allCommands.map(toCommand),
+    };
     const inputs = createInputs(context, destination, app);
-    yield { id, items, commands, jobs, inputs, record: openPrepareRecord(context, destination, id) };
+    const record = openPrepareRecord(context, destination, id);
+    yield {
+      id,
+      items,
+      commands,
+      jobs,
+      inputs,
+      record,
+      allCommands: items.length < allItems.length ? allCommands : undefined,
+    };
   }
+}
+
+function describeNextRun({ onSave }: Preparation, isWatched: boolean): string {
+  if (!isWatched) return 'with the next deployment';
+  return onSave ? "when you save one of the app's files" : adaptCommands('on the key p, or with `devcluster deploy`');
 }
 
 const toCommand = (run: Preparation['run']) => (typeof run === 'string' ? ['/bin/sh', '-c', run] : run);

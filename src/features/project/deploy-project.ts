@@ -6,7 +6,7 @@ import { readCatalogItem } from '../catalog/configured-entries.ts';
 import type { OperationContext } from '../context.ts';
 import { addEntry, entryTimeoutSeconds } from '../deploy/add-entry.ts';
 import { deployDefinitions, planDefinitions } from '../deploy/deploy.ts';
-import type { PlannedDeployment, PlanOptions } from '../deploy/types.ts';
+import type { DefinitionsOptions, PlannedDeployment, PlanOptions } from '../deploy/types.ts';
 import { warnOfForeignEntries } from '../jobs/foreign-entry-warning.ts';
 import type { DesiredFiles } from '../loading/load.ts';
 import type { Deployed, DeployOptions } from '../rollout/run-deployment.ts';
@@ -30,7 +30,7 @@ export async function deployProject(
   destination: Destination,
   { settings }: Project,
   planned: PlannedDeployment,
-  options: DeployOptions,
+  options: DefinitionsOptions,
 ): Promise<Deployed[]> {
   const isParallel = settings.parallel !== false;
   const added = await addEntries(context, destination, settings.catalog, { ...options, isParallel });

@@ -41,6 +41,8 @@ export interface BringUpResult extends UpResult {
   deployed: Deployed[];
   /** The project's apps and pods that it has brought up to date. */
   plannedIds: string[];
+  /** The apps whose jobs of `prepare` it has run. */
+  preparedIds: string[];
 }
 
 /** What the steps share after `cluster/up.ts` has made the cluster ready. */
@@ -51,6 +53,7 @@ interface DeployPhase {
   logsInstanceChanges: boolean;
   hasReachedSamples?: boolean;
   plannedIds?: string[];
+  preparedIds: string[];
   /** The project's apps and pods, also those that a selection leaves out. */
   projectIds?: string[];
 }
@@ -70,7 +73,13 @@ export async function bringUp(
   firstAttempt.outcome ??= started.outcome;
   const cluster = { ...started, outcome: firstAttempt.outcome };
   const interruptEffect = context.cleansUp && !options.keepFailed ? describeUndo(cluster.existing) : undefined;
-  const phase: DeployPhase = { context: { ...context, interruptEffect }, cluster, loaded, logsInstanceChanges };
+  const phase: DeployPhase = {
+    context: { ...context, interruptEffect },
+    cluster,
+    loaded,
+    logsInstanceChanges,
+    preparedIds: [],
+  };
   let hasHandover = false;
   try {
     hasHandover = !cluster.record.owner && (await resumeAfterDown(context, started));
@@ -80,7 +89,8 @@ export async function bringUp(
     const deployed = await (options.wait ? deployWhenUnlocked : deploySamplesAndProject)(phase, await project);
     const waitedSeconds = await waitForExistingApps(phase);
     context.signal.throwIfAborted();
-    return { ...cluster, seconds: cluster.seconds + waitedSeconds, deployed, plannedIds: phase.plannedIds ?? [] };
+    const { plannedIds = [], preparedIds } = phase;
+    return { ...cluster, seconds: cluster.seconds + waitedSeconds, deployed, plannedIds, preparedIds };
   } catch (error) {
     if (context.signal.aborted && !options.keepFailed) await undoInterruptedUp(phase);
     else await deferSamples(phase);
@@ -117,7 +127,8 @@ async function deploySamplesAndProject(phase: DeployPhase, project: Project | un
   phase.plannedIds = planned.changes.map(({ id }) => id);
   phase.projectIds = (desired.outlines ?? desired.definitions).flatMap(allApps).map(({ id }) => id);
   const samples = await ensureSamples(phase, destination);
-  const options: DeployOptions = { ...configuredTimeout(loaded.config), logsInstanceChanges };
+  const onPrepared = (id: string) => void phase.preparedIds.push(id);
+  const options = { ...configuredTimeout(loaded.config), logsInstanceChanges, onPrepared };
   return [...samples, ...(await deployProject(context, destination, project, planned, options))];
 }
 

@@ -1,6 +1,6 @@
 // The steps before each request that keep Marathon from stopping healthy tasks, or that warn where nothing can.
 
-import { listAffectedIds } from '#protocols/marathon/workload';
+import { listAffectedIds, listTasks } from '#protocols/marathon/workload';
 import { type UpgradeEffects, type WipeOptions, wipeFailedUpgrades } from '#protocols/operations/failed-upgrades';
 import { DevclusterError, ifFound } from '#support/errors';
 import type { Progress } from '#support/logging/progress';
@@ -78,11 +78,16 @@ async function wipeUpgradesOf(
   options: Pick<WipeOptions, 'isCancellation'> = {},
 ): Promise<string[]> {
   const { destination, progress, signal, deadline = performance.now() + defaultTimeoutMs } = guard;
-  const { marathon, scheduledIds } = destination;
+  const { marathon, cluster, scheduledIds } = destination;
+  const listStoppingTasks = async (id: string) => {
+    const tasks = (await marathon.workloads()).filter((each) => each.id === id).flatMap(listTasks);
+    return tasks.filter(({ state }) => state === 'TASK_KILLING').map((task) => task.id);
+  };
   const effects: UpgradeEffects = {
     ...marathon,
     findApp: (id) => ifFound(marathon.app(id)),
     findVersion: (id, version) => ifFound(marathon.version(id, version)),
+    listStoppingTasks: cluster && !runsUpstream(cluster.plan, 'marathon') ? listStoppingTasks : undefined,
   };
   const limits = { ...options, deadline, signal, scheduledIds, isUnanswered: isUnreachable };
   const { wipedIds, queuedIds } = await wipeFailedUpgrades(effects, ids, limits);

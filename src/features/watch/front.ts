@@ -2,6 +2,7 @@
 
 import type { Progress } from '#support/logging/progress';
 import type { ConfigSources } from '../../config/load.ts';
+import type { Preparation } from '../../config/types.ts';
 import type { OperationContext } from '../context.ts';
 import type { PlannedChange, PlannedDeployment, PlanOptions } from '../deploy/types.ts';
 import type { IncidentUpdate } from '../incidents/types.ts';
@@ -24,6 +25,10 @@ export interface WatchFront {
   reportSave(saved: readonly string[], signal: AbortSignal): SaveReport;
   /** Is called when an app's jobs of `prepare` have succeeded, with the last line of their output. */
   reportJob(app: string, lastLine: string | undefined): void;
+  /** Is called for each plan, with the items of `prepare` that a save doesn't run. */
+  reportSkippedJobs(items: readonly Preparation[]): void;
+  /** Calls the listener whenever the user asks for those jobs. It is absent without a keyboard. */
+  onJobsRequested?: ((listener: () => void) => void) | undefined;
   reportIncident(update: IncidentUpdate): void;
   reportError(error: unknown): void;
   /** Replaces the status that is shown. If this is absent, the apps' state isn't followed. */

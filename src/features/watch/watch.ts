@@ -64,6 +64,11 @@ export async function watchDeployment(
         if (!status || !isRepeat(update, watch.saveState)) front.reportIncident(update);
       },
     });
+    let isRequested = false;
+    front.onJobsRequested?.(() => {
+      [isRequested, watch.wantsJobs] = [true, true];
+      files.wake();
+    });
     return await deployOnSave({
       ...context,
       signal,
@@ -72,9 +77,11 @@ export async function watchDeployment(
       selectWatched: (paths) => selectWatched(watch, paths),
       dropOutput: (paths) => dropCopiedOutput(watch, dropOutputOfBefore(watch.live, paths)),
       runningCommands,
+      isRequested: () => isRequested,
       isWritable: (file) =>
         !definitionFiles.has(file) && [...watch.writableFolders].some((folder) => folderContains(folder, file)),
       async deploy(saved, signal) {
+        isRequested = false;
         await waitForFolder(context.cwd, signal).catch((error: unknown) => signal.aborted || stop.abort(error));
         return deploySave({ ...context, signal, runningCommands }, watch, saved);
       },

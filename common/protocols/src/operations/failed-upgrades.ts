@@ -10,6 +10,7 @@ import { sleep } from '#support/async/retry';
 import { DevclusterError, messageOf } from '#support/errors';
 import { sameJson } from '#support/values/same-json';
 import { omitResponseFields } from '../marathon/app-fields.ts';
+import { listFixedHostPorts } from '../marathon/fixed-ports.ts';
 import { findKillOrder } from '../marathon/known-version.ts';
 import type { AppInfo, AppJson, DeploymentInfo, MarathonInfo } from '../marathon/types.ts';
 import { findSurplus, type UpgradeState } from '../marathon/upgrade-surplus.ts';
@@ -25,6 +26,8 @@ export interface UpgradeEffects {
   findVersion(id: string, version: string): Promise<AppJson | undefined>;
   /** Sends `POST /v2/tasks/delete?wipe=true`, which also destroys the tasks' persistent volumes. */
   wipeTasks(ids: readonly string[]): Promise<unknown>;
+  /** Lists the app's tasks that Marathon is stopping. Only the embedded one tells, so any other has to be waited for. */
+  listStoppingTasks?: ((id: string) => Promise<string[]>) | undefined;
 }
 
 export interface WipeOptions {
@@ -71,7 +74,8 @@ const launchWaitMs = 3000;
 const maxExtraWipes = 3;
 
 /**
- * Wipes the failed tasks of the apps whose upgrades are unfinished, and waits for the old tasks that are stopping.
+ * Wipes the failed tasks of the apps whose upgrades are unfinished, and waits for the old tasks that are stopping, unless
+ * Marathon can forget those too.
  * @param ids the apps that the next change replaces
  * @throws DevclusterError UPGRADE_NOT_REPLACED, after which the change must not be sent
  */
@@ -128,6 +132,7 @@ async function advanceWipe(wipe: AppWipe, state: UpgradeState): Promise<boolean>
     wipe.wipeCount++;
     await wipe.effects.wipeTasks(taskIds);
   }
+  if (taskIds.length === 0 && surplus.hasExtraTasks) await forgetStoppingTasks(wipe);
   if (taskIds.length > 0 || surplus.hasExtraTasks) {
     wipe.queuedSince = undefined;
     return false;
@@ -135,6 +140,18 @@ async function advanceWipe(wipe: AppWipe, state: UpgradeState): Promise<boolean>
   if (!surplus.hasExtraInstances) return true;
   wipe.queuedSince ??= performance.now();
   return performance.now() - wipe.queuedSince >= launchWaitMs;
+}
+
+/** The tasks keep their time to stop. One with a fixed port is waited for, since the next task may need that port. */
+async function forgetStoppingTasks(wipe: AppWipe): Promise<void> {
+  const { effects, id, versions, wipedIds, signal } = wipe;
+  if (!effects.listStoppingTasks || [...versions.values()].some((app) => !app || listFixedHostPorts(app).length > 0))
+    return;
+  const taskIds = (await effects.listStoppingTasks(id)).filter((each) => !wipedIds.has(each));
+  if (taskIds.length === 0) return;
+  signal?.throwIfAborted();
+  for (const each of taskIds) wipedIds.add(each);
+  await effects.wipeTasks(taskIds);
 }
 
 /** @returns whether a task had a version that wasn't known yet */

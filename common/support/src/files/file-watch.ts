@@ -11,6 +11,8 @@ export interface FileWatch {
   reselect(mayBeSelected: (folder: string) => boolean, since: Date): void;
   /** The files that were saved, added or removed since the last call; resolves when there are any, or in time. */
   next(timeoutMs?: number): Promise<string[]>;
+  /** Makes `next` resolve now, even without a file. */
+  wake(): void;
   close(): void;
 }
 
@@ -59,6 +61,7 @@ export function watchFiles(options: Omit<TreeOptions, 'root' | 'onEvent'>): File
   };
   return {
     add,
+    wake: hasChanges.set,
     reselect(mayBeSelected, since) {
       for (const { tree } of trees.values())
         for (const folder of [...tree.unselected].filter(mayBeSelected)) reportNewer(refreshPath(tree, folder), since);

@@ -31,7 +31,9 @@ export function stopOrDecommissionInstances(marathon: MarathonState, instanceIds
 
 /** Kills tasks at a user's request. Each is relaunched in the same instance or, with `wipe`, in a new one. */
 export function replaceTasks(marathon: MarathonState, victims: readonly Instance[], wipe: boolean): void {
-  const forgotten = wipe ? victims.filter((instance) => forgetDuringUpgrade(marathon, instance)) : [];
+  const forget = (instance: Instance) =>
+    forgetDuringUpgrade(marathon, instance) || forgetIfStopping(marathon, instance);
+  const forgotten = wipe ? victims.filter(forget) : [];
   const ids = victims.filter((instance) => !forgotten.includes(instance)).map(({ id }) => id);
   if (wipe) decommissionInstances(marathon, ids);
   else for (const id of ids) killInstance(marathon, id);
@@ -51,6 +53,16 @@ function forgetDuringUpgrade(marathon: MarathonState, instance: Instance): boole
   const launchId = launchIdOf(instance);
   if (launchId !== undefined && !isScheduledOrTerminal(instance) && !marathon.unsent.delete(launchId))
     for (const task of tasksOf(instance)) killTask(marathon, task.id, instance.placement?.agentId);
+  expungeInstance(marathon, id);
+  return true;
+}
+
+/**
+ * A wipe forgets an instance whose tasks were told to stop, as upstream does. Their agent still gives them their time, and
+ * reconciliation kills them again if that order was lost.
+ */
+function forgetIfStopping(marathon: MarathonState, { id, reservation }: Instance): boolean {
+  if (reservation || !marathon.kills.has(id)) return false;
   expungeInstance(marathon, id);
   return true;
 }

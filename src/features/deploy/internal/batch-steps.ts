@@ -38,11 +38,11 @@ export async function runPrepareJobs(run: BatchRun): Promise<void> {
   const { definitions, local, forcedJobs } = request;
   if (!cluster || !local?.prepare?.length) return;
   const { prepareApps } = await import('../../jobs/prepare.ts');
-  const { timeoutSeconds, watch } = options;
+  const { timeoutSeconds, watch, onPrepared } = options;
   const jobSignal = watch?.jobSignal ?? context.signal;
   const sameSourceIds = steps.filter(({ hasSameSource }) => hasSameSource).map(({ id }) => id);
   const apps = { forcedJobs, keptIds, sameSourceIds };
-  const jobOptions = { ...apps, local, turn, timeoutSeconds, jobSignal, jobWatch: watch?.jobs };
+  const jobOptions = { ...apps, local, turn, onPrepared, timeoutSeconds, jobSignal, jobWatch: watch?.jobs };
   await withMaskedOutput(context, definitions, (masked) =>
     prepareApps(masked, { ...destination, cluster }, batch, jobOptions),
   );

@@ -7,7 +7,7 @@ import type { StepHandle } from '#support/steps/run-steps';
 import { tailWithErrorLine } from '#support/text/error-line';
 import { sanitizeForTerminal } from '#support/text/terminal-text';
 import { maxTimerMs } from '#support/time/timer-limit';
-import { chooseDeployWording, chooseWording } from '#support/wording';
+import { chooseWording } from '#support/wording';
 import { awaitOnInterrupt, type OperationContext } from '../../context.ts';
 import { listSecretsOf } from '../../diagnosis/masking.ts';
 import { type ClusterDestination, requireMesos } from '../../targets/destination.ts';
@@ -22,6 +22,8 @@ import { quoteJobOutput } from './job-output.ts';
 interface PrepareJobOptions {
   /** The command as the user has written it. */
   title: string;
+  /** When the job runs again after a failure, such as `with the next deployment`. */
+  nextRun: string;
   step: StepHandle;
   jobSignal: AbortSignal;
   timeoutSeconds: number;
@@ -42,7 +44,7 @@ export async function runPrepareJob(
   context: OperationContext,
   destination: ClusterDestination,
   job: AppJob,
-  { title, step, jobSignal, timeoutSeconds, commandSeconds }: PrepareJobOptions,
+  { title, nextRun, step, jobSignal, timeoutSeconds, commandSeconds }: PrepareJobOptions,
 ): Promise<string | undefined> {
   const { id } = job.app;
   const timeoutMs = Math.min(maxTimerMs, Math.ceil(commandSeconds * 1000));
@@ -81,10 +83,6 @@ export async function runPrepareJob(
     ? `was killed after ${commandSeconds} s (timeouts.command)`
     : `didn't run to its end: ${messageOf(error)}`;
   const message = `Preparing ${id} failed: \`${title}\` ${exitCode ? `exited with ${exitCode}` : failure}`;
-  const nextRun = chooseDeployWording({
-    deploy: 'with the next deployment',
-    save: "when you save one of the app's files",
-  });
   const verboseHint = chooseWording({ cli: ' --verbose shows more of its output.', library: '' });
   const outcome = `${id} stays as it was, but what the job has done so far isn't undone. It runs again ${nextRun}.${verboseHint}`;
   const advice = [formatMemoryHint(job, exitCode), outcome].filter(Boolean).join(' ');

@@ -118,7 +118,7 @@ function chooseAttempt(
   const { isOutdated } = plan;
   const owesRestart = previous?.goal === 'restart' && previous.phase !== 'done' && !previous.sent;
   const created = createAttempt(plan, schedule.save, previous, isOutdated || owesRestart);
-  const skipsJobs = isOutdated && saved.apps.get(plan.key)?.runsJobs === false;
+  const skipsJobs = isOutdated && !saved.requestsJobs && saved.apps.get(plan.key)?.runsJobs === false;
   const next = skipsJobs ? { ...created, origin: { ...created.origin, skipsJobs } } : created;
   // The first save reports the unchanged apps too, so that the user and scripts see when all of them run.
   if (!previous) return hasChanges(plan) || plan.kind === 'group' ? next : { ...next, goal: 'confirm' };
@@ -126,7 +126,7 @@ function chooseAttempt(
   const concern = { next, isNew, isRequested: isRetryRequested(plan, saved, changedIds) };
   if (!wasDeployedBeforePlan(schedule, previous)) return chooseAfterUnfinished(previous, concern, saved);
   if (saved.isOnlyLive && !hasChanges(plan)) return { ...previous, plan, sent: undefined };
-  const isForAllApps = saved.owners.length === 0 && changedIds.size === 0;
+  const isForAllApps = saved.owners.length === 0 && changedIds.size === 0 && !saved.requestsJobs;
   return chooseAfterSuccess(previous, { ...concern, isRequested: concern.isRequested || isForAllApps });
 }
 
@@ -144,7 +144,7 @@ function chooseAfterUnfinished(previous: Attempt, { next, isNew, isRequested }: 
   const knownError = !isRequested && previous.phase === 'failed' ? previous.error : undefined;
   const origin = { ...next.origin, knownError };
   if (isNew) return { ...next, origin };
-  const mayChangeJobs = plan.jobs.length > 0 && (isRequested || saved.hasUnownedFile);
+  const mayChangeJobs = plan.jobs.length > 0 && (isRequested || saved.hasUnownedFile || saved.requestsJobs);
   const isRetried = isRequested ? isBroken(previous) : mayChangeJobs && previous.phase === 'failed';
   if (isRetried || (isBystander(previous) && saved.owners.flat().includes(plan.id)))
     return { ...createRetry(previous, plan), save, origin };

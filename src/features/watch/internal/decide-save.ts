@@ -75,6 +75,8 @@ export interface SaveDecision {
   hasUnownedFile: boolean;
   /** Whether the files concern nothing but live folders. */
   isOnlyLive: boolean;
+  /** Whether the user has asked for the jobs of `prepare`, with or without a saved file. */
+  requestsJobs: boolean;
 }
 
 type Apps = ReadonlyMap<string, WatchedApp>;
@@ -83,10 +85,12 @@ const ownVerdicts: readonly FileRole[] = ['definition', 'buildFile', 'source', '
 const isOwn = (verdict: FileRole): boolean => ownVerdicts.includes(verdict);
 const needsBuild = (verdict: FileRole): boolean => verdict !== 'live' && verdict !== 'unrelated';
 
-export function decideSave(files: readonly SavedFile[], apps: Apps): SaveDecision {
+export function decideSave(files: readonly SavedFile[], apps: Apps, requestsJobs = false): SaveDecision {
   const table = files.map((file) => judgeFile(file, apps));
   const isOnlyLive =
-    files.length > 0 && table.every((row) => listIds(row, isLive).length > 0 && listIds(row, isOwn).length === 0);
+    !requestsJobs &&
+    files.length > 0 &&
+    table.every((row) => listIds(row, isLive).length > 0 && listIds(row, isOwn).length === 0);
   const verdictsOf = (id: string) => table.map((row) => row.get(id)!);
   // The apps of one item share its image. Other saves don't build it, although it lacks their earlier live saves.
   const dueBuilds = new Set([...apps].flatMap(([id, app]) => (verdictsOf(id).some(needsBuild) ? [app.liveBuild] : [])));
@@ -106,6 +110,7 @@ export function decideSave(files: readonly SavedFile[], apps: Apps): SaveDecisio
     owners: [...owners, ...restartedIds.map((id) => [id])],
     hasUnownedFile: table.some(isUnowned),
     isOnlyLive,
+    requestsJobs,
   };
 }
 

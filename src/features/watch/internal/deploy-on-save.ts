@@ -21,6 +21,8 @@ export interface SaveLoopOptions {
   dropOutput?(files: readonly string[]): string[];
   /** The repository's commands that the current deployment is running. */
   runningCommands: ReadonlySet<string>;
+  /** Whether the user has asked for a deployment without a save. Whoever makes that true wakes `files`. */
+  isRequested?(): boolean;
   /** Whether a deployment can change this file, through its apps or its build. */
   isWritable(file: string): boolean;
   /**
@@ -74,7 +76,7 @@ async function waitForSaves(loop: SaveLoop, deployment: FileChange['deployment']
   const held: HeldFiles = new Map();
   const pending = new Map<string, FileChange>();
   const saved: string[] = [];
-  while (saved.length === 0) {
+  while (saved.length === 0 && !loop.isRequested?.()) {
     const dueAt = [...held.values()].reduce((earliest, each) => Math.min(earliest, each.dueAt), Infinity);
     const timeoutMs = held.size > 0 ? Math.max(0, dueAt - performance.now()) : undefined;
     const changed = await untilAborted(loop.files.next(pending.size > 0 ? commandPollMs : timeoutMs), loop.signal);

@@ -1,5 +1,6 @@
 // The workflow of one save: it is planned, and its plan goes to the scheduler, whose rollouts may outlast later saves.
 
+import { toAbsoluteId } from '#protocols/marathon/definition/path-id';
 import { untilAborted } from '#support/async/promises';
 import { fallBackTo } from '#support/ignored-errors';
 import type { OperationContext } from '../../context.ts';
@@ -45,7 +46,7 @@ export async function deploySave(context: OperationContext, watch: Watch, files:
   const report = watch.front.reportSave(files, context.signal);
   const found = await inspectSave(context, watch, files);
   if (context.signal.aborted) return false;
-  const decision = decideSave(found.files, found.apps);
+  const decision = decideSave(found.files, found.apps, watch.wantsJobs);
   const save = { context: { ...context, progress: report.progress }, watch, decision, report };
   announceDecision(save);
   if (decision.isOnlyLive && listDecidedIds(decision, ({ isOutdated }) => isOutdated).length === 0) return true;
@@ -113,6 +114,7 @@ function startRollouts(save: Save, { planned, plan, options }: PreparedSave): bo
   const hasErrors = schedule.errors.printed.save === schedule.save;
   if (watch.front.forcesJobs) watch.forcedJobs ??= selectForcedJobs(context, planned);
   watch.latest = { planned, options };
+  requestJobs(save, planned);
   report.onPlanned(planned.changes);
   addSave(watch.reporter, schedule, {
     number: schedule.save,
@@ -122,6 +124,15 @@ function startRollouts(save: Save, { planned, plan, options }: PreparedSave): bo
   });
   watch.scheduler.dispatch({ kind: 'planned', plan });
   return hasErrors;
+}
+
+/** Passes the user's wish for the jobs on to their apps, and says which jobs a save leaves out. */
+function requestJobs({ watch, decision }: Save, { local }: PlannedDeployment): void {
+  const items = (local?.prepare ?? []).filter(({ app }) => watch.appFiles.has(toAbsoluteId(app)));
+  watch.front.reportSkippedJobs(items.filter(({ onSave }) => !onSave));
+  if (!decision.requestsJobs) return;
+  watch.wantsJobs = false;
+  for (const { app } of local?.prepare ?? []) watch.jobs.requestedIds.add(toAbsoluteId(app));
 }
 
 function listOwnAttempts({ scheduler: { schedule } }: Watch): Attempt[] {

@@ -41,6 +41,8 @@ export interface Watch extends Planner, WatchedOutput {
   /** The apps whose jobs --prepare still forces to run. */
   forcedJobs?: Set<string>;
   jobs: JobWatch;
+  /** Whether the next plan runs all due jobs, as the first one does. */
+  wantsJobs: boolean;
   reporter: RolloutReporter;
   /** Resolves at the next change of the schedule. */
   nextSchedule: PromiseWithResolvers<void>;
@@ -78,6 +80,7 @@ export function createWatch(
     appFiles: new Map(),
     claim: createWatchClaim(context, destination),
     jobs: createJobWatch((text) => progress.warn(text), front.reportJob),
+    wantsJobs: true,
     images: createImageCleaner(env),
     reporter: createRolloutReporter((text) => progress.note(text)),
     nextSchedule: Promise.withResolvers(),

@@ -133,7 +133,16 @@ describe('the summary of `up`', () => {
     { isTerminal = false, suggestsCommands = false, urls = {}, diagnoses = [] as Diagnosis[] } = {},
   ) {
     record ??= await createRecord('http://127.0.0.1:1');
-    const result = { record, runtime: {}, leaders: {}, outcome: 'unchanged', seconds: 1, deployed: [], ...fields };
+    const result = {
+      record,
+      runtime: {},
+      leaders: {},
+      outcome: 'unchanged',
+      seconds: 1,
+      preparedIds: [],
+      deployed: [],
+      ...fields,
+    };
     return formatUpSummary(result as BringUpResult, { diagnoses, urls, suggestsCommands }, { style, isTerminal })
       .replace(/(^ {2}[A-Z].* {2}(http|127).*\n)*^ {2}ZooKeeper.*/m, 'SERVERS')
       .split('\n');

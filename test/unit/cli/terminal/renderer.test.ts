@@ -24,6 +24,7 @@ function openWindow({ rows = 10, isInForeground = true } = {}) {
   const area = createLiveArea(stream, {
     isInForeground: () => job.isInForeground,
     setEcho: (isOn) => void (job.hasEcho = isOn),
+    readKeys: () => () => {},
     onResize(listener) {
       job.listeners.add(listener);
       return () => void job.listeners.delete(listener);

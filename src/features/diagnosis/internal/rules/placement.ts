@@ -1,9 +1,10 @@
 // Explains why no node takes an app's next task.
 
+import { listFixedHostPorts } from '#protocols/marathon/fixed-ports';
 import { hasUncountedTasks } from '#protocols/marathon/upgrade-stall';
 import { countDesiredInstances, isPodStatus, listInstances, type Workload } from '#protocols/marathon/workload';
 import { chooseDestinationWording } from '#support/wording';
-import { demandOfPod, fixedPorts } from '../../capacity.ts';
+import { demandOfPod } from '../../capacity.ts';
 import { describeStallRemedy } from '../../stalled-upgrades.ts';
 import { describeMesosCheck } from '../../upgrade-advice.ts';
 import type { RuleResult, Situation } from './types.ts';
@@ -23,14 +24,14 @@ function describeUpgrade(workload: Workload): Upgrade {
     return {
       minimumHealthCapacity: scheduling.upgrade.minimumHealthCapacity,
       field: 'scheduling.upgrade',
-      fixedPorts: fixedPorts(demandOfPod(workload)),
+      fixedPorts: listFixedHostPorts(demandOfPod(workload)),
       constraintOperators: (scheduling.placement?.constraints ?? []).map(({ operator }) => operator),
     };
   }
   return {
     minimumHealthCapacity: workload.upgradeStrategy.minimumHealthCapacity,
     field: 'upgradeStrategy',
-    fixedPorts: fixedPorts(workload),
+    fixedPorts: listFixedHostPorts(workload),
     constraintOperators: (workload.constraints ?? []).map(([, operator]) => operator),
   };
 }
