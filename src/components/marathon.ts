@@ -43,7 +43,13 @@ function plan(context: ComponentContext): ServicePlan<{ url: string }> {
   const { subnet } = context.allocation;
   const labelsSecrets = context.engines['mesos-agent'] === 'mesos' || undefined;
   const isStrict = config.strict || undefined;
-  const settings = encodeServerSettings({ fixedPorts, labelsSecrets, isStrict, ...(subnet && { subnet }) });
+  const settings = encodeServerSettings({
+    ...selectTimingSettings('embedded checks', context),
+    fixedPorts,
+    labelsSecrets,
+    isStrict,
+    ...(subnet && { subnet }),
+  });
   const options: Settings = {
     master: zkUrl(context, mesosPath),
     zk: zkUrl(context, marathonPath),

@@ -94,7 +94,7 @@ function plan(context: ComponentContext): ServicePlan<{ url: string }> {
       ...routerVariables(context),
       ...jsonpVariables(context),
       ...(engine === 'embedded'
-        ? encodeServerSettings({ ...selectTimingSettings('embedded agent', context), budgets: config.budgets })
+        ? encodeServerSettings({ ...selectTimingSettings('embedded checks', context), budgets: config.budgets })
         : {}),
     },
     ...(runtime === 'docker' && engine === 'mesos' ? planUpstreamAgent(context) : {}),

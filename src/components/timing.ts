@@ -35,8 +35,9 @@ export const timing = {
     registration_backoff_factor: ['10ms', '1secs'],
     gc_disk_headroom: [0, 0.1], // a developer's disk is often nearly full; logs of failed tasks are kept nevertheless
   },
-  'embedded agent': {
-    earlyHealthChecks: ['true', 'false'], // starting tasks are probed in the default delay, and catalog entries more often
+  /** Embedded agents and the embedded Marathon run health and readiness checks by the same rule. */
+  'embedded checks': {
+    extraProbes: ['true', 'false'], // a starting task is probed at least once a second
   },
   marathon: {
     zk_session_timeout: [2000, 10_000], // until another instance leads

@@ -14,8 +14,6 @@ export interface SampleValues {
   nodes: number;
   /** Megabytes of memory on the smallest node. */
   leastMem?: number;
-  /** The cluster's setting `timing`. */
-  timing?: string;
   /**
    * An image with Node.js and the samples' files, for agents that have neither. Without it, samples run as plain
    * processes.
@@ -66,7 +64,7 @@ function mapNodeApps(
   };
 }
 
-function adaptNodeApp(app: SampleApp, { image, timing, leastMem = fullSizeNodeMb }: SampleValues): SampleApp {
+function adaptNodeApp(app: SampleApp, { image, leastMem = fullSizeNodeMb }: SampleValues): SampleApp {
   const changeChecks = (fields: object) => (app.healthChecks ?? []).map((check) => ({ ...check, ...fields }));
   if (image !== undefined) {
     const container = { networks: [{ mode: 'host' }], container: { type: 'DOCKER', docker: { image } } };
@@ -77,7 +75,7 @@ function adaptNodeApp(app: SampleApp, { image, timing, leastMem = fullSizeNodeMb
     ...app,
     // The limit isn't enforced for processes, so the samples can declare less to fit on small nodes.
     mem: leastMem < fullSizeNodeMb ? app.mem / 2 : app.mem,
-    // With development timing, an agent probes often during the default delay. Otherwise it would wait for 15 s.
-    healthChecks: changeChecks(timing === 'production' ? { delaySeconds: 0 } : {}),
+    // With production timing, an agent would otherwise wait for 15 s.
+    healthChecks: changeChecks({ delaySeconds: 0 }),
   };
 }

@@ -31,7 +31,6 @@ export async function renderSampleGroup({
     samplesDir: existingOr(allocation.samplesDir, join(templatesDir, 'samples')),
     nodes: plan.nodes.length,
     leastMem: Math.min(...config.nodes.map(({ mem }) => mem)),
-    timing: config.timing,
     image,
   });
 }

@@ -154,10 +154,10 @@ describe('timing', () => {
     expect([waits({}), waits({ timing: 'production' }), waits({}, 'mesos')]).toEqual([6000, undefined, undefined]);
   });
 
-  it('for development lets embedded agents probe new tasks early', () => {
-    const early = (raw: RawConfig, engine?: Engine) =>
-      readServerSettings(service(planOf(raw, engine), 'node-1', 'mesos-agent').env).earlyHealthChecks;
-    expect([early({}), early({ timing: 'production' }), early({}, 'mesos')]).toEqual([true, undefined, undefined]);
+  it.each(['mesos-agent', 'marathon'] as const)('for development lets an embedded %s send extra probes', (name) => {
+    const sends = (raw: RawConfig, engine?: Engine) =>
+      readServerSettings(service(planOf(raw, engine), 'node-1', name).env).extraProbes;
+    expect([sends({}), sends({ timing: 'production' }), sends({}, 'mesos')]).toEqual([true, undefined, undefined]);
   });
 
   it("for production leaves the programs' own defaults", () => {

@@ -13,8 +13,8 @@ export interface ServerSettings {
    * that wait, so development timing shortens it. It is a variable because upstream would refuse a smaller flag.
    */
   agentReturnMs: number;
-  /** Whether an agent probes a new task before the default delay of its health check has passed. */
-  earlyHealthChecks: boolean;
+  /** Whether agents and Marathon send extra probes to a task that hasn't passed its check yet; see probe-schedule.ts. */
+  extraProbes: boolean | undefined;
   /** The origins of the web pages that may read masters and agents by JSONP. Upstream allows every page. */
   jsonpPages: readonly string[];
   /** The URL of the node's console, to which browsers are sent. */
@@ -73,7 +73,8 @@ const splitWords = (text: string) => text.split(' ');
 /** Each setting's variable, and how to read it. */
 const variables: { readonly [S in keyof ServerSettings]: readonly [string, (text: string) => ServerSettings[S]] } = {
   agentReturnMs: ['DEVCLUSTER_AGENT_RETURN_MS', Number],
-  earlyHealthChecks: ['DEVCLUSTER_EARLY_HEALTH_CHECKS', (text) => text === 'true'],
+  // Stored plans have this variable, so it keeps its name.
+  extraProbes: ['DEVCLUSTER_EARLY_HEALTH_CHECKS', (text) => text === 'true'],
   jsonpPages: ['DEVCLUSTER_JSONP_PAGES', splitWords],
   consolePage: ['DEVCLUSTER_CONSOLE_PAGE', String],
   published: ['DEVCLUSTER_PUBLISHED', JSON.parse],

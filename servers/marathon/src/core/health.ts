@@ -4,7 +4,7 @@
  */
 
 import type { AppHealthCheck, Health, Timestamp } from '#protocols/marathon/types';
-import { firstProbeDelayMs, nextProbeDelay } from '#support/async/probe-delays';
+import { longestExtraPauseMs, planFirstProbe, planNextProbe } from '#support/async/probe-schedule';
 import { type Instance, isUnreachable, launchIdOf } from '../model/instance.ts';
 import { healthTarget, isMarathonCheck, probeUrl } from '../model/probe-target.ts';
 import { isPod } from '../model/run-spec.ts';
@@ -60,19 +60,13 @@ function watchHealth(marathon: MarathonState, instance: Instance): HealthWatch |
   if (instance.task.interceptionId !== undefined) return passAllChecks(marathon, watch);
   for (const [index, check] of app.healthChecks.entries()) {
     if (!isMarathonCheck(check)) continue;
-    const intervalMs = check.intervalSeconds * 1000;
-    const firstDelayMs = Math.min(intervalMs, firstProbeMs);
-    // During the grace period failures don't count, and the user is waiting for the first success. So a new task is
-    // probed sooner and more often than the interval says.
-    const isEager = ageMs <= maxNewTaskAgeMs && check.gracePeriodSeconds > 0;
-    // A new leader knows nothing about its tasks' health yet, so it probes them soon, but not all at the same moment.
-    const regularDelayMs = ageMs > maxNewTaskAgeMs ? sources.random() * Math.min(intervalMs, 1000) : firstDelayMs;
-    scheduleTimer(marathon, isEager ? Math.min(firstProbeDelayMs, firstDelayMs) : regularDelayMs, {
-      do: 'check health',
-      watch,
-      check: index,
-      eagerMs: isEager ? firstProbeDelayMs : undefined,
-    });
+    const now = sources.monotonic();
+    const delayMs = Math.min(check.intervalSeconds * 1000, firstProbeMs);
+    // A new leader knows nothing about its tasks' health yet, but doesn't send all extra probes at the same moment.
+    const pauseMs = ageMs > maxNewTaskAgeMs ? sources.random() * longestExtraPauseMs : undefined;
+    const probe = planFirstProbe(now, delayMs, marathon.options.extraProbes === true, pauseMs);
+    const task: HealthCheckTask = { do: 'check health', watch, check: index, probe, hasPassed: false, failures: 0 };
+    scheduleTimer(marathon, probe.at - now, task);
   }
   return watch;
 }
@@ -106,7 +100,7 @@ export function runHealthCheck(marathon: MarathonState, task: HealthCheckTask): 
   const instance = findWatchedInstance(marathon, watch);
   const target = instance && healthTarget(watch.app, instance, check);
   if (!target) {
-    scheduleNextCheck(marathon, task, false);
+    scheduleNextCheck(marathon, task);
     return;
   }
   const httpScheme = check.protocol === 'HTTPS' ? 'https' : 'http';
@@ -125,48 +119,58 @@ export function handleHealthResult(marathon: MarathonState, task: HealthCheckTas
   const instance = findWatchedInstance(marathon, watch);
   // A probe that Marathon itself couldn't send (`unsent`) says nothing about the task.
   const isIgnored = result.responded ? result.status < 200 && check.ignoreHttp1xx : result.unsent;
-  const hasPassed = result.responded && result.status >= 200 && result.status < 400;
-  if (instance && hasPassed) setHealthy(marathon, instance, recordHealthResult(marathon, instance, task, undefined));
-  else if (instance && !isIgnored && !isFailureIgnored(marathon, task))
-    handleFailedCheck(marathon, instance, task, result.responded ? `HTTP status ${result.status}` : result.cause);
-  scheduleNextCheck(marathon, task, instance !== undefined && hasPassed);
+  if (!instance || isIgnored) scheduleNextCheck(marathon, task);
+  else scheduleNextCheck(marathon, applyProbeResult(marathon, instance, task, describeFailure(result)));
+}
+
+/** Returns undefined if the probe has succeeded. */
+function describeFailure(result: ProbeResult): string | undefined {
+  if (!result.responded) return result.cause;
+  return result.status >= 200 && result.status < 400 ? undefined : `HTTP status ${result.status}`;
+}
+
+/** Reports a result, and kills a task that has failed too often in a row. @returns the check's new state */
+function applyProbeResult(
+  marathon: MarathonState,
+  instance: Instance,
+  task: HealthCheckTask,
+  failure: string | undefined,
+): HealthCheckTask {
+  const { app, results } = task.watch;
+  const check = app.healthChecks[task.check]!;
+  if (failure === undefined) {
+    setHealthy(marathon, instance, recordHealthResult(marathon, instance, task, undefined));
+    return task.probe.isExtra ? task : { ...task, hasPassed: true, failures: 0 };
+  }
+  // An intercepted app's task is being killed to make way for a relay, which is no fault of its version.
+  if (task.probe.isExtra || marathon.interceptions.has(app.id)) return task;
+  const isCounted = task.hasPassed || !isInGracePeriod(marathon, task);
+  // A failure that doesn't count still takes back the success of an extra probe, which an earlier leader may have sent.
+  const isReportedHealthy = results[task.check]?.alive ?? (marathon.options.extraProbes && instance.healthy);
+  if (!isCounted && !isReportedHealthy) return task;
+  publishFailedCheck(marathon, instance, check);
+  setHealthy(marathon, instance, recordHealthResult(marathon, instance, task, failure));
+  if (!isCounted) return task;
+  if (check.maxConsecutiveFailures > 0 && task.failures >= check.maxConsecutiveFailures)
+    killUnhealthyInstance(marathon, instance, task.watch, failure);
+  return { ...task, failures: task.failures + 1 };
 }
 
 function isInGracePeriod(marathon: MarathonState, { watch, check }: HealthCheckTask): boolean {
   return marathon.sources.monotonic() - watch.since < watch.app.healthChecks[check]!.gracePeriodSeconds * 1000;
 }
 
-/** Failures don't count during the grace period, unless the check has already succeeded once. */
-function isFailureIgnored(marathon: MarathonState, task: HealthCheckTask): boolean {
-  // The task is being killed to make way for a relay, which is no fault of its version.
-  if (marathon.interceptions.has(task.watch.app.id)) return true;
-  return task.watch.results[task.check]?.firstSuccess === undefined && isInGracePeriod(marathon, task);
+function scheduleNextCheck(marathon: MarathonState, task: HealthCheckTask): void {
+  const { watch, check, hasPassed } = task;
+  const now = marathon.sources.monotonic();
+  const allowsExtra = marathon.options.extraProbes === true && !hasPassed && !watch.results[check]?.alive;
+  const probe = planNextProbe(task.probe, now, watch.app.healthChecks[check]!.intervalSeconds * 1000, allowsExtra);
+  scheduleTimer(marathon, probe.at - now, { ...task, probe });
 }
 
-function scheduleNextCheck(marathon: MarathonState, task: HealthCheckTask, succeeded: boolean): void {
-  const intervalMs = task.watch.app.healthChecks[task.check]!.intervalSeconds * 1000;
-  const eagerDelayMs = nextProbeDelay(task.eagerMs ?? intervalMs);
-  const isEager = !succeeded && eagerDelayMs < intervalMs && isInGracePeriod(marathon, task);
-  scheduleTimer(marathon, isEager ? eagerDelayMs : intervalMs, {
-    ...task,
-    eagerMs: isEager ? eagerDelayMs : undefined,
-  });
-}
-
-/** Records a failed check. A task that has failed too often in a row is killed, so that it is replaced. */
-function handleFailedCheck(
-  marathon: MarathonState,
-  instance: Instance,
-  { watch, check: index }: HealthCheckTask,
-  cause: string,
-): void {
-  const check: AppHealthCheck = watch.app.healthChecks[index]!;
+function killUnhealthyInstance(marathon: MarathonState, instance: Instance, watch: HealthWatch, cause: string): void {
   const { effects } = marathon;
   const { appId, id } = instance;
-  publishFailedCheck(marathon, instance, check);
-  const earlierFailures = watch.results[index]?.consecutiveFailures ?? 0;
-  setHealthy(marathon, instance, recordHealthResult(marathon, instance, { watch, check: index }, cause));
-  if (check.maxConsecutiveFailures === 0 || earlierFailures < check.maxConsecutiveFailures) return;
   effects.log.info('ending an unhealthy task', { instance: id, cause });
   const slaveId = instance.placement?.agentId;
   effects.publish({

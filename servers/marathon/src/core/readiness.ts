@@ -1,7 +1,7 @@
 /** Runs readiness checks. An app's new instances are probed only while a deployment waits for them. */
 
 import type { PathId, ReadinessCheckResult } from '#protocols/marathon/types';
-import { firstProbeDelayMs, nextProbeDelay } from '#support/async/probe-delays';
+import { planFirstProbe, planNextProbe } from '#support/async/probe-schedule';
 import type { Instance } from '../model/instance.ts';
 import { probeUrl, readinessTarget } from '../model/probe-target.ts';
 import { isPod, type RunSpec } from '../model/run-spec.ts';
@@ -47,7 +47,7 @@ function startCheckIfNeeded(marathon: MarathonState, instance: Instance): void {
     watch,
     instanceId: instance.id,
     taskId,
-    pauseMs: firstProbeDelayMs,
+    probe: planFirstProbe(marathon.sources.monotonic(), 0, false),
   });
 }
 
@@ -70,7 +70,7 @@ export function runReadinessCheck(marathon: MarathonState, task: ReadinessCheckT
 
 export function handleReadinessResult(marathon: MarathonState, task: ReadinessCheckTask, result: ProbeResult): void {
   if (isStale(marathon, task)) return;
-  const { watch, instanceId, taskId, pauseMs } = task;
+  const { watch, instanceId, taskId } = task;
   const { app, check } = watch;
   const ready = result.responded && check.httpStatusCodesForReady.includes(result.status);
   watch.results.set(instanceId, {
@@ -87,10 +87,9 @@ export function handleReadinessResult(marathon: MarathonState, task: ReadinessCh
     marathon.pending.decisions.add(app.id);
     return;
   }
-  const interval = check.intervalSeconds * 1000;
-  // A task that doesn't listen yet is probed again sooner.
-  const pause = result.responded ? interval : Math.min(pauseMs, interval);
-  scheduleTimer(marathon, pause, { ...task, pauseMs: nextProbeDelay(pauseMs) });
+  const now = marathon.sources.monotonic();
+  const probe = planNextProbe(task.probe, now, check.intervalSeconds * 1000, marathon.options.extraProbes === true);
+  scheduleTimer(marathon, probe.at - now, { ...task, probe });
 }
 
 /** Discards the readiness of a task that no longer runs, and starts probing a task that has begun to run. */

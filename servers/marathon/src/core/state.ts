@@ -10,6 +10,7 @@ import type {
   UnusedOffer,
 } from '#protocols/marathon/types';
 import type { Offer, OfferOperation, SchedulerCall, TaskStatus } from '#protocols/mesos/types';
+import type { PlannedProbe } from '#support/async/probe-schedule';
 import type { Logger } from '#support/logging/logger';
 import type { EventContent } from '../events.ts';
 import type { OfferCounts } from '../model/app-info.ts';
@@ -258,8 +259,11 @@ export interface HealthCheckTask {
   readonly watch: HealthWatch;
   /** Index of the check. */
   readonly check: number;
-  /** The growing interval between a new task's early probes. Undefined once the check's own interval applies. */
-  readonly eagerMs: number | undefined;
+  readonly probe: PlannedProbe;
+  /** Whether a regular probe has succeeded, which ends the grace period. */
+  readonly hasPassed: boolean;
+  /** The failures in a row that count towards a kill. Unlike the reported results, they ignore extra probes. */
+  readonly failures: number;
 }
 
 export interface ReadinessCheckTask {
@@ -267,8 +271,7 @@ export interface ReadinessCheckTask {
   readonly watch: ReadinessWatch;
   readonly instanceId: string;
   readonly taskId: string;
-  /** The growing interval between probes while the task doesn't listen yet. */
-  readonly pauseMs: number;
+  readonly probe: PlannedProbe;
 }
 
 /** One request to a task. */

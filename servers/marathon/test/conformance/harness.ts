@@ -4,6 +4,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
+import { encodeServerSettings } from '#protocols/devcluster/server-settings';
 import type { RunningService, ServiceContext } from '#protocols/devcluster/service';
 import type { AppInfo, DeploymentInfo } from '#protocols/marathon/types';
 import { createZooKeeperClient, type ZooKeeperClient, type ZooKeeperCredentials } from '#protocols/zookeeper/client';
@@ -154,7 +155,9 @@ export async function startMarathon(
   const { context, close } = contextOf(argv, `marathon:${port}`, clock);
   const api = apiOf(`http://127.0.0.1:${port}`);
   const program = process.env.DEVCLUSTER_TEST_MARATHON;
-  const service = await (program ? startProgram(program, argv, api) : startMarathonService({ ...context, env }));
+  const service = await (program
+    ? startProgram(program, argv, api)
+    : startMarathonService({ ...context, env: { ...encodeServerSettings({ extraProbes: true }), ...env } }));
   return {
     ...api,
     service,

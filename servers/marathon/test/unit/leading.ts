@@ -1,3 +1,4 @@
+import { encodeServerSettings } from '#protocols/devcluster/server-settings';
 import type { SchedulerCall } from '#protocols/mesos/types';
 import type { StateReader } from '#protocols/zookeeper/state/access';
 import type { StateWriter } from '#protocols/zookeeper/state/writer';
@@ -68,10 +69,11 @@ interface LeaderDependencies {
   time: () => number;
   random: () => number;
   flags?: Record<string, string | number>;
+  extraProbes?: boolean;
 }
 
 /** The core of a newly elected Marathon, with a record of its side effects. */
-export function elect({ loaded, writer, reader, time, random, flags = {} }: LeaderDependencies) {
+export function elect({ loaded, writer, reader, time, random, flags = {}, extraProbes = true }: LeaderDependencies) {
   const calls: SchedulerCall[] = [];
   const events: EventContent[] = [];
   const probes: TaskProbe[] = [];
@@ -80,7 +82,7 @@ export function elect({ loaded, writer, reader, time, random, flags = {} }: Lead
     {
       options: parseOptions(
         Object.entries(options).map(([name, value]) => `--${name}=${value}`),
-        {},
+        encodeServerSettings({ extraProbes }),
       ),
       effects: {
         call: (call) => void calls.push(call),
@@ -102,12 +104,24 @@ export function elect({ loaded, writer, reader, time, random, flags = {} }: Lead
 }
 
 /** A leader with this state, subscribed with a master, with a clock that the test controls. */
-export function lead(state: Partial<LoadedState> = {}, flags: Record<string, string | number> = {}) {
+export function lead(
+  state: Partial<LoadedState> = {},
+  flags: Record<string, string | number> = {},
+  extraProbes = true,
+) {
   let time = 0;
   const documents = createDocuments();
   const { writer } = documents.open();
   const loaded = { ...emptyState(t0), ...state };
-  const leader = elect({ loaded, writer, reader: documents.reader, time: () => time, random: seeded(1), flags });
+  const leader = elect({
+    loaded,
+    writer,
+    reader: documents.reader,
+    time: () => time,
+    random: seeded(1),
+    flags,
+    extraProbes,
+  });
   const { marathon, act, calls, probes } = leader;
   act((current) => {
     current.framework.id = 'F';

@@ -61,3 +61,22 @@ test("a cancelled deployment doesn't probe for readiness any more", () => {
   pass(30_000);
   expect(probes).toEqual([]);
 });
+
+test.each([
+  ['within a second with development timing', true, 1000],
+  ['after its interval with production timing', false, 30_000],
+])("a task that isn't ready is probed again %s", (_, extraProbes, longestPauseMs) => {
+  const root = makeRoot(app);
+  const deployments = [planDeployment(makeRoot(), root, { id: 'd', version: t0 })];
+  const { probes, respond, pass } = lead({ root, instances: [runningInstance('a', 1)], deployments }, {}, extraProbes);
+  const times: number[] = [];
+  for (let ms = 0; ms <= 60_000; ms += 50) {
+    if (probes.length > 0) times.push(ms);
+    respond(
+      ms === 0 ? { responded: false, cause: 'refused' } : { responded: true, status: 503, contentType: '', body: '' },
+    );
+    pass(50);
+  }
+  const pauses = times.slice(1).map((at, index) => at - times[index]!);
+  expect([pauses[0], Math.max(...pauses)]).toEqual([extraProbes ? 50 : 30_000, longestPauseMs]);
+});

@@ -120,7 +120,7 @@ export function parseAgentFlags(argv: readonly string[], env: Readonly<Record<st
     executorShutdownGrace: shutdownGrace.text,
     // Upstream, all agents of a machine share the default folder. Embedded agents must not share a cache.
     fetcherCacheDir: given.fetcher_cache_dir ? flags.fetcherCacheDir : resolve(workDir, 'fetch'),
-    earlyHealthChecks: readServerSettings(env).earlyHealthChecks ?? false,
+    extraProbes: readServerSettings(env).extraProbes ?? false,
     budgets: { ...defaultBudgets, ...readServerSettings(env).budgets },
     /** Whether tasks without a Docker image can run, as processes. */
     runsProcesses: containerizers.includes('mesos'),

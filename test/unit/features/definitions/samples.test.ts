@@ -36,14 +36,9 @@ describe('the sample apps', () => {
     expect(apps.filter(({ args }) => args).map((app) => app.mem)).toEqual([mem, mem, mem, mem]);
   });
 
-  it.each([
-    ['development', 'the default delay, in which agents probe often', undefined],
-    ['production', 'no delay', 0],
-  ])('with %s timing have %s', async (timing, _, delay) => {
-    const checks = appsOf(await sampleDefinitions(templatesDir, { ...values, timing })).flatMap(
-      (app) => app.healthChecks ?? [],
-    );
-    expect(checks.map(({ delaySeconds }) => delaySeconds)).toEqual([delay, delay, delay, delay]);
+  it('are checked without a delay', async () => {
+    const checks = appsOf(await sampleDefinitions(templatesDir, values)).flatMap((app) => app.healthChecks ?? []);
+    expect(checks.map(({ delaySeconds }) => delaySeconds)).toEqual([0, 0, 0, 0]);
   });
 
   it('are containers of the image that has them, where agents have neither Node.js nor the files', async () => {

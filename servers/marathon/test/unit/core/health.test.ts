@@ -6,6 +6,7 @@ import { createNetwork } from '#support/net/network';
 import { atFileLimit, noFileLimit } from '#test/support/file-limit';
 import { healthOf, recordMesosHealthResult } from '../../../src/core/health.ts';
 import { expungeInstance, putInstance } from '../../../src/core/instances.ts';
+import type { Instance } from '../../../src/model/instance.ts';
 import { createProber, type ProbeResult } from '../../../src/probe.ts';
 import { lead } from '../leading.ts';
 import { makeApp, makeInstance, makeRoot, t0 } from '../model/make.ts';
@@ -24,17 +25,18 @@ const check: AppHealthCheck = {
 };
 
 /** A running instance with a check, and a task with the given answers. */
-function watch(fields: Partial<AppHealthCheck> = {}) {
+function watch(fields: Partial<AppHealthCheck> = {}, { extraProbes = false, stored = {} as Partial<Instance> } = {}) {
   const instance = makeInstance({
     id: 'app.instance-1',
     activeSince: t0,
     task: { id: 'app.instance-1._app.1', hostPorts: [31000], stagedAt: t0, startedAt: t0, ipAddresses: [] },
     placement: { agentId: 'S', host: 'agent', attributes: [] },
+    ...stored,
   });
   // The unreachable instance must stay listed for the whole test.
   const unreachableStrategy = { inactiveAfterSeconds: 0, expungeAfterSeconds: 600 };
   const root = makeRoot(makeApp('/app', { healthChecks: [{ ...check, ...fields }], unreachableStrategy }));
-  const leader = lead({ root, instances: [instance] });
+  const leader = lead({ root, instances: [instance] }, {}, extraProbes);
   const { marathon, act, probes, pass, respond: response, killed, events } = leader;
   const probedUrls: string[] = [];
   const ended: string[] = [];
@@ -138,7 +140,7 @@ test('failures before the first success are ignored during the grace period', ()
 });
 
 test.each([60, 130, 170, 700, 4000])('a program that needs %i ms to start is healthy soon after', (startMs) => {
-  const { answers, next, health } = watch({ gracePeriodSeconds: 60 });
+  const { answers, next, health } = watch({ gracePeriodSeconds: 60 }, { extraProbes: true });
   answers('connection refused');
   let atMs = 0;
   for (; !health()?.alive; atMs += 5) {
@@ -146,6 +148,63 @@ test.each([60, 130, 170, 700, 4000])('a program that needs %i ms to start is hea
     next(5);
   }
   expect(atMs).toBeLessThan(startMs * 1.25 + 70);
+});
+
+describe('a starting task', () => {
+  /** Runs a check for 80 s. @returns when it was probed, and the seconds in which its health changed or it was killed */
+  function run(fields: Partial<AppHealthCheck>, passes: (ms: number) => boolean, options: Parameters<typeof watch>[1]) {
+    const { answers, next, asked, ended, marathon } = watch(fields, options);
+    const readHealth = () => marathon.instances.get('app.instance-1')?.healthy;
+    const probes: number[] = [];
+    const changes: string[] = [];
+    for (let ms = 50; ms <= 80_000 && ended.length === 0; ms += 50) {
+      const before = readHealth();
+      answers(passes(ms) ? 200 : 503);
+      next(50);
+      if (asked.splice(0).length > 0) probes.push(ms);
+      const second = Math.floor(ms / 1000);
+      if (readHealth() !== before) changes.push(`${second} ${readHealth() ? 'healthy' : 'unhealthy'}`);
+      if (ended.length > 0) changes.push(`${second} kill`);
+    }
+    return { probes, changes };
+  }
+  const development = { extraProbes: true };
+
+  test.each([300, 0])('is healthy within a second with a grace period of %i s', (gracePeriodSeconds) => {
+    const { changes } = run({ gracePeriodSeconds, intervalSeconds: 60 }, (ms) => ms >= 40_000, development);
+    expect(changes.at(-1)).toBe('40 healthy');
+  });
+
+  test('only gets the regular probes once it is healthy', () => {
+    expect(run({ intervalSeconds: 60 }, () => true, development).probes).toEqual([50, 5000, 65_000]);
+  });
+
+  test('only gets the regular probes with production timing', () => {
+    expect(run({ gracePeriodSeconds: 300, intervalSeconds: 60 }, () => false, {}).probes).toEqual([5000, 65_000]);
+  });
+
+  test('that has only passed an extra probe turns unhealthy, and is killed when production would kill it', () => {
+    const runWith = (extraProbes: boolean) => run({ gracePeriodSeconds: 30 }, (ms) => ms < 1000, { extraProbes });
+    expect(runWith(true).changes).toEqual(['0 healthy', '5 unhealthy', '55 kill']);
+    expect(runWith(false).changes).toEqual(['35 unhealthy', '55 kill']);
+  });
+
+  test('that only passes extra probes is killed all the same', () => {
+    const { changes } = run({ gracePeriodSeconds: 30 }, (ms) => ms % 10_000 !== 5000, development);
+    expect(changes.at(-1)).toBe('55 kill');
+  });
+
+  test('is probed often again after a regular probe has taken its success back', () => {
+    const fields = { gracePeriodSeconds: 300, intervalSeconds: 60 };
+    const { changes } = run(fields, (ms) => ms < 1000 || ms >= 30_000, development);
+    expect(changes).toEqual(['0 healthy', '5 unhealthy', '30 healthy']);
+  });
+
+  test('keeps its grace period under a new leader, which takes an earlier success back', () => {
+    const stored = { healthy: true, activeSince: new Date(Date.parse(t0) - 10_000).toISOString() };
+    const { changes } = run({ gracePeriodSeconds: 30 }, () => false, { ...development, stored });
+    expect(changes).toEqual(['5 unhealthy', '45 kill']);
+  });
 });
 
 test('a task is killed after one failure more than allowed, and never if that is 0', () => {

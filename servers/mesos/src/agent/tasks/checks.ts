@@ -15,10 +15,8 @@ export interface CheckContext {
   directory: string;
   /** A process of the task, whose mount namespace COMMAND checks use. */
   pid?: number;
-  /** Whether a health check with the default delay also probes during that delay. Only a success counts then. */
-  probesEarly?: boolean | undefined;
-  /** With `probesEarly`, a starting entry of the catalog is also probed between the regular probes. */
-  isCatalogEntry?: boolean | undefined;
+  /** Whether a health check sends the extra probes of probe-schedule.ts. */
+  extraProbes?: boolean | undefined;
 }
 
 /** Calls `once` after a delay and then repeatedly, with a pause after each run. */

@@ -1,4 +1,7 @@
-/** Schedules a task's generic check, whose results Mesos only reports and never acts on. */
+/**
+ * Schedules a task's generic check, whose results Mesos only reports and never acts on. It gets no extra probes, since
+ * none of its results is a success, and no deployment waits for one.
+ */
 
 import type { CheckInfo } from '#protocols/mesos/types';
 import { systemCode } from '#support/errors';

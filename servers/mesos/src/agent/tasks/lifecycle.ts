@@ -102,7 +102,7 @@ export interface TaskLifecycleOptions {
   runner: TaskRunner;
   clock: Clock;
   /** See `CheckContext`. */
-  probesEarly?: boolean;
+  extraProbes?: boolean;
   sendUpdate: (update: TaskUpdate) => void;
   /** Checkpoints that the task is being killed, for the agent's next run. */
   noteKill: (kill: Kill) => void;
@@ -181,7 +181,7 @@ async function startOrRecover(lifecycle: TaskLifecycle): Promise<void> {
   reportOnce(lifecycle, 'TASK_STARTING');
   reportOnce(lifecycle, 'TASK_RUNNING', data === undefined ? {} : { data });
   lifecycle.checks.start(
-    { ...checks, probesEarly: lifecycle.probesEarly },
+    { ...checks, extraProbes: lifecycle.extraProbes },
     lastRunningStatus?.healthy,
     resumed ? runningForMs(lifecycle, started) : 0,
   );

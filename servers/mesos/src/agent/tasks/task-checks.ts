@@ -1,4 +1,3 @@
-import { catalogEntryLabel } from '#protocols/devcluster/graceful-stops';
 import type { KillCause } from '#protocols/mesos/agent-records';
 import type { TaskInfo, TaskStatus, TaskStatusReason } from '#protocols/mesos/types';
 import type { Cancel, Clock } from '#support/time/clock';
@@ -17,10 +16,6 @@ export interface TaskChecks {
   stop(): void;
 }
 
-export function isCatalogEntry({ labels }: TaskInfo): boolean {
-  return labels?.labels?.some(({ key }) => key === catalogEntryLabel) === true;
-}
-
 export function createTaskChecks(
   task: TaskInfo,
   clock: Clock,
@@ -37,7 +32,7 @@ export function createTaskChecks(
       status = statuses.findLast((earlier) => earlier.check_status)?.check_status ?? status;
     },
     start(given, lastHealth, runningForMs) {
-      const context = { ...given, clock, isCatalogEntry: isCatalogEntry(task) };
+      const context = { ...given, clock };
       const started = [
         task.health_check &&
           startHealthCheck(task.health_check, context, { last: lastHealth, runningForMs }, (healthy, shouldKill) => {

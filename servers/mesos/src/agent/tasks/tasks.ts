@@ -1,7 +1,7 @@
 /** The tasks that an agent runs without a custom executor: command tasks, the tasks of groups, and those with an image. */
 
 import { getOutputLimitBytes } from '#protocols/devcluster/budgets';
-import { entryGraceMs } from '#protocols/devcluster/graceful-stops';
+import { catalogEntryLabel, entryGraceMs } from '#protocols/devcluster/graceful-stops';
 import { readServerSettings } from '#protocols/devcluster/server-settings';
 import { sourceLabels } from '#protocols/marathon/source-labels';
 import {
@@ -22,7 +22,6 @@ import { buildCommandEnvironment, buildExecutorEnvironment } from './environment
 import { buildContainerStatus, usesDockerContainerizer } from './infos.ts';
 import { superviseTask, type TaskLifecycleOptions } from './lifecycle.ts';
 import { isInJournal, sendStatusUpdate } from './statuses.ts';
-import { isCatalogEntry } from './task-checks.ts';
 import { getExecutorNetworks, getSecretsFolder, getTaskSandbox, type TaskSpec } from './task-spec.ts';
 
 /** Starts a task that is in the journal. */
@@ -77,7 +76,7 @@ function runTask(
     spec,
     runner: docker && spec.inDocker ? docker.task(spec) : createProcessTaskRunner(tools, spec),
     clock: tools.clock,
-    probesEarly: agent.flags.earlyHealthChecks,
+    extraProbes: agent.flags.extraProbes,
     sendUpdate: (update) => sendStatusUpdate(agent, task, update),
     noteKill(killed) {
       if (isInJournal(agent, task))
@@ -99,7 +98,7 @@ function runTask(
 
 /** A catalog entry without a grace period is somebody's own, or has the definition of an earlier release. */
 function selectDefaultGraceMs({ flags }: Agent, { info }: AgentTask): number | undefined {
-  if (isCatalogEntry(info)) return entryGraceMs;
+  if (info.labels?.labels?.some(({ key }) => key === catalogEntryLabel)) return entryGraceMs;
   return usesDockerContainerizer(info) ? flags.docker?.graceMs : undefined;
 }
 

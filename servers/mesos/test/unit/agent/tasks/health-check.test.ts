@@ -1,5 +1,5 @@
 import { setImmediate } from 'node:timers/promises';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { createManualClock } from '#test/support/manual-clock';
 import { startHealthCheck } from '../../../../src/agent/tasks/health-check.ts';
 import type { TaskProbeResult } from '../../../../src/agent/tasks/probe.ts';
@@ -44,46 +44,4 @@ test.each([
 ])('a restarted agent grants the rest of the grace period only to a starting task: %s', async (_, last, reports) => {
   const probe = watch({ last, runningForMs: 5000 });
   expect(await probe(false)).toEqual(reports);
-});
-
-describe('during the delay of a health check', () => {
-  /** Runs a check without a grace period for 17 s. @returns its reports, each after the second in which it was made */
-  async function reportsOf(
-    answers: (ms: number) => boolean,
-    { probesEarly = true, delay = 15, start = { last: undefined as boolean | undefined, runningForMs: 0 } } = {},
-  ) {
-    const clock = createManualClock();
-    const reports: string[] = [];
-    let ms = start.runningForMs;
-    const prober = { probe: async (): Promise<TaskProbeResult> => ({ kind: 'tcp', connected: answers(ms) }) };
-    const timing = { delay_seconds: delay, interval_seconds: 10, grace_period_seconds: 0 };
-    const running = startHealthCheck(
-      { type: 'TCP', tcp: { port: 1 }, ...timing },
-      { clock, prober, environment: {}, directory: '/sandbox', probesEarly },
-      start,
-      (healthy) => reports.push(`${Math.floor(ms / 1000)} ${healthy ? 'healthy' : 'unhealthy'}`),
-    );
-    while (ms < 17_000) {
-      ms += 50;
-      clock.advance(50);
-      await setImmediate();
-    }
-    running?.stop();
-    return reports;
-  }
-
-  test('a task is healthy soon after it responds', async () => {
-    expect(await reportsOf((ms) => ms >= 500)).toEqual(['0 healthy']);
-  });
-
-  test('failures are not counted', async () => {
-    expect(await reportsOf(() => false)).toEqual(['15 unhealthy']);
-    expect(await reportsOf((ms) => ms < 1000)).toEqual(['0 healthy', '15 unhealthy']);
-    expect(await reportsOf(() => false, { start: { last: true, runningForMs: 5000 } })).toEqual(['15 unhealthy']);
-  });
-
-  test('nothing is probed in production timing, or if the app has a delay of its own', async () => {
-    expect(await reportsOf(() => true, { probesEarly: false })).toEqual(['15 healthy']);
-    expect(await reportsOf(() => true, { delay: 8 })).toEqual(['8 healthy']);
-  });
 });

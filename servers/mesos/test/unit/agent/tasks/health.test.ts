@@ -1,12 +1,12 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { evaluateProbeResult, type HealthCheckState, readHealthSettings } from '../../../../src/agent/tasks/health.ts';
+import { evaluateRegularProbe, type HealthCheckState, readHealthSettings } from '../../../../src/agent/tasks/health.ts';
 
 /** The reports for a series of probes, one per second, with a grace period of 10. */
 function tell(series: string, maxFailures = 3): string[] {
-  let health: HealthCheckState = { graceUntil: 10_000, initializing: true, failures: 0 };
+  let health: HealthCheckState = { graceUntil: 10_000, initializing: true, failures: 0, reported: undefined };
   return [...series].map((probe, second) => {
-    const verdict = evaluateProbeResult(health, probe === '+', second * 1000, maxFailures);
+    const verdict = evaluateRegularProbe(health, probe === '+', second * 1000, maxFailures);
     health = verdict.health;
     return `${verdict.healthy ?? ''}${verdict.kill ? ' kill' : ''}`;
   });
