@@ -289,7 +289,14 @@ describe('health', () => {
       ...web,
       backoffSeconds: 0,
       healthChecks: [
-        { protocol: 'HTTP', path: '/health', port: port(), intervalSeconds: 1, maxConsecutiveFailures: 1 },
+        {
+          protocol: 'HTTP',
+          path: '/health',
+          port: port(),
+          intervalSeconds: 1,
+          gracePeriodSeconds: 0,
+          maxConsecutiveFailures: 1,
+        },
       ],
     });
     expect(await all.marathon.app('/web')).toMatchObject({ tasksHealthy: 1, tasksUnhealthy: 0 });

@@ -158,9 +158,13 @@ describe("an intercepted app's checks", () => {
     ["don't fail for the task that makes way for a relay", 'first', 0],
   ])('of health %s', (_, id, failures) => {
     const { intercept, pass, respond, events } = leadApp([instance(1)], checked);
+    const refused = { responded: false, cause: 'Connection refused' } as const;
+    // The first probes are extra ones, whose failures are never reported.
     pass(2000);
+    respond(refused);
+    pass(0);
     intercept(id);
-    respond({ responded: false, cause: 'Connection refused' });
+    respond(refused);
     expect(events.filter(({ eventType }) => eventType === 'failed_health_check_event')).toHaveLength(failures);
   });
 

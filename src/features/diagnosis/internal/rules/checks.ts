@@ -86,6 +86,8 @@ export function findShortGracePeriod(situation: Situation): RuleResult {
   // An app whose deployment is over has been healthy, so its grace period was long enough.
   const wasHealthy = !isPodStatus(workload) && (workload.deployments ?? []).length === 0;
   if (seconds === undefined || wasHealthy || (cause.kind !== 'unhealthy' && !wasKilled)) return undefined;
+  // A task that has passed an extra probe can be unhealthy before its grace period is over.
+  if (situation.hasWorked) return undefined;
   // More time doesn't help a task that has opened the checked port, or whose check can never pass.
   const isListening = situation.seen.sockets?.some(({ port }) => port === task?.check?.port?.number);
   if (isListening || situation.checkStatus || findFailedCheckCommand(situation) || findMisdirectedCheck(situation))

@@ -241,6 +241,12 @@ describe('a health check', () => {
     );
   });
 
+  it("doesn't blame the grace period if the task has passed the check before", async () => {
+    const result = { alive: false, lastSuccess: '2026-01-01T00:00:01Z', lastFailure: '2026-01-01T00:00:15Z' };
+    const app = createApp({ tasks: [createTask({ healthCheckResults: [result] })] });
+    expect(await formatDiagnosisOf(app)).toMatch(/^unhealthy(?!.*grace)/s);
+  });
+
   it('blames the grace period only while the app is being deployed', async () => {
     const killed = endedWith('Task was killed since health check failed. Reason: refused', 'TASK_KILLED');
     expect(await formatDiagnosisOf(createApp(killed))).toContain(
