@@ -86,7 +86,7 @@ describe('the clock of apps', () => {
       healthChecks: [
         {
           protocol: 'COMMAND',
-          command: { value: 'test -e well' },
+          command: { value: 'test ! -e sick' },
           delaySeconds: 0,
           gracePeriodSeconds: 0,
           intervalSeconds: 3600,
@@ -94,15 +94,13 @@ describe('the clock of apps', () => {
         },
       ],
     };
-    const deploying = cluster.deploy(checked, untilDeadline);
-    const unhealthy = async () => (await cluster.marathon.app(cluster.id('checked'))).tasksUnhealthy === 1;
-    await cluster.waitFor(unhealthy, untilDeadline);
+    await cluster.deploy(checked, untilDeadline);
     const [task] = await cluster.marathon.tasks();
     const { directory } = await cluster.mesos.sandbox(task!.id);
-    await writeFile(join(directory, 'well'), '');
+    await writeFile(join(directory, 'sick'), '');
     await cluster.advance('1h');
-    await deploying;
-    expect((await cluster.waitFor('checked', untilDeadline)).tasksHealthy).toBe(1);
+    const unhealthy = async () => (await cluster.marathon.app(cluster.id('checked'))).tasksUnhealthy === 1;
+    await cluster.waitFor(unhealthy, untilDeadline);
     expect(await cluster.marathon.leader()).toBe(leader);
     expect((await cluster.mesos.state()).frameworks.map(({ id }) => id)).toEqual(frameworks.map(({ id }) => id));
     expect((await cluster.status()).state).toBe('running');
