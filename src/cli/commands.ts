@@ -236,6 +236,12 @@ const table = [
     ],
     options: [
       { flags: '--attach', summary: 'use your running cluster; tests then change your own data' },
+      {
+        flags: '--app <id>',
+        summary: 'deploy only this app, pod or group, and what it needs; repeatable',
+        type: 'list',
+        names: 'project',
+      },
       ...settingOptions('run', {
         engine: 'the re-implemented servers (embedded) or the upstream programs (mesos); default: embedded',
       }),

@@ -62,6 +62,7 @@ it('starts no cluster, and refuses the options of a new one', async ({ workspace
     JSON.parse((await workspace.spawn('run', '--attach', '--json', ...options, '--', 'true')).stdout).error;
   expect(await attach()).toMatchObject({ code: 'NO_SUCH_CLUSTER' });
   expect(await attach('--nodes', '2')).toMatchObject({ code: 'USAGE', message: expect.stringContaining('--nodes') });
+  expect(await attach('--app', '/web')).toMatchObject({ code: 'USAGE', message: expect.stringContaining('--app') });
 });
 
 it.skipIf(noGit)(

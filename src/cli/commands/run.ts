@@ -21,6 +21,7 @@ import {
   warnNotRemoved,
 } from '../../features/temporary/cluster.ts';
 import { watchNpm } from '../../features/temporary/launchers.ts';
+import type { FirstApps } from '../../features/temporary/project-needs.ts';
 import { currentOwner } from '../../features/temporary/reaper.ts';
 import { commandVariable } from '../../features/temporary/run-processes.ts';
 import { defaultArtifacts, runVariable } from '../../features/temporary/test-run.ts';
@@ -29,6 +30,7 @@ import { openUrlVariables } from '../../features/urls/variables.ts';
 import { buildNoProxyVariables } from '../../runtime/no-proxy.ts';
 import { readConfiguration } from '../cluster/configuration.ts';
 import type { Context } from '../commands.ts';
+import { createSelectionReporter } from '../deploying/selection-text.ts';
 import { resolveProgramName } from '../parsing/command-name.ts';
 import { settingValues } from '../table/setting-options.ts';
 import { isCtrlC, startChildCommand } from '../terminal/child-command.ts';
@@ -63,7 +65,8 @@ async function runWithCluster(command: RunContext): Promise<number> {
   const loaded = await readConfiguration(command, { ...settingValues('run', options), name, samples: false });
   const context = { ...command, scope: loaded.scope, interruptEffect: 'removes the temporary cluster' };
   if (loaded.warning) context.progress.warn(loaded.warning);
-  const cluster = await startTemporaryCluster(context, withTestDefaults(loaded), loaded.config.apps);
+  const firstApps = { apps: loaded.config.apps, onlyApps: options.app?.length ? options.app : undefined };
+  const cluster = await startTemporaryCluster(context, withTestDefaults(loaded), firstApps);
   const warn = (text: string) => progress.warn(text);
   const gateWarning = describeMissingGate(cluster.record, cluster.accessProblems);
   if (gateWarning) warn(gateWarning);
@@ -72,7 +75,7 @@ async function runWithCluster(command: RunContext): Promise<number> {
   let code: number | undefined;
   try {
     const hasApps = loaded.config.apps.length + loaded.config.catalog.length > 0;
-    if (hasApps) await deployOrReport(context, cluster, loaded.config.apps);
+    if (hasApps) await deployOrReport(context, cluster, firstApps);
     const variables = {
       ...(hasApps && (await fetchEntryVariables(cluster.record.plan))),
       ...cluster.environment,
@@ -139,15 +142,11 @@ async function serveCommand(
 /** The folder of this command's reports has this name in place of a test file's. */
 const reportFile = 'devcluster-run';
 
-async function deployOrReport(
-  context: RunContext,
-  cluster: TemporaryCluster,
-  apps: LoadedConfig['config']['apps'],
-): Promise<void> {
+async function deployOrReport(context: RunContext, cluster: TemporaryCluster, firstApps: FirstApps): Promise<void> {
   const { deployFirstApps } = await import('../../features/temporary/first-apps.ts');
   let definitions: readonly Definitions[] | undefined;
   try {
-    await deployFirstApps(context, cluster, apps, (loaded) => {
+    await deployFirstApps(context, cluster, { ...firstApps, report: createSelectionReporter(context) }, (loaded) => {
       definitions = loaded;
     });
   } catch (error) {

@@ -32,6 +32,7 @@ export async function attachToCluster(
 function assertNoSettings({ options }: Context<'run'>): void {
   const given = settingValues('run', options);
   const flags = settingRows.flatMap(([path, { flag }]) => (flag && path in given ? flag.flags.split(' <')[0]! : []));
+  if (options.app?.length) flags.unshift('--app');
   if (flags.length === 0) return;
   const message = `--attach uses your running cluster, so it can't be combined with ${flags.join(', ')}`;
   throw new DevclusterError('usage', 'USAGE', message, {

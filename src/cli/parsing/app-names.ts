@@ -25,6 +25,7 @@ export async function withAppIds(context: CommandContext, command: CommandSpec):
   const given: Record<string, unknown> = { ...context.arguments };
   for (const argument of command.arguments ?? []) given[argument.name] = await expand(argument, given[argument.name]);
   const options: Record<string, unknown> = { ...context.options };
-  if (options.app !== undefined) options.app = await expand({ names: 'apps' }, options.app);
+  const names = command.options?.find(({ flags }) => flags.startsWith('--app '))?.names ?? 'apps';
+  if (options.app !== undefined) options.app = await expand({ names }, options.app);
   return { ...context, arguments: given, options };
 }

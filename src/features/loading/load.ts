@@ -25,6 +25,7 @@ import { assertImagesFilledIn } from '../preflight/placeholders.ts';
 import type { ClusterValues } from './cluster-values.ts';
 import { attemptBuild, attemptFile, type FailureIsolation, mapFiles } from './failure-isolation.ts';
 import { findInvisibleCharacters } from './internal/invisible-characters.ts';
+import type { SelectedFiles } from './internal/select-files.ts';
 import { checkUnfilled } from './internal/unfilled.ts';
 import { describeUnknownFields } from './internal/unknown-fields.ts';
 import { patchFiles } from './local-patches.ts';
@@ -50,12 +51,15 @@ export interface LoadOptions extends ReadOptions {
   lenient?: boolean;
   plainSecret?: ((name: string) => Promise<string>) | undefined;
   /** A program's objects that are deployed with the files, so that their images are built together. */
-  objects?: readonly Definitions[];
-  /** Narrows the files to some apps, and what they need. Only those are checked and built. */
+  objects?: readonly RenderedDefinitions[];
+  /** Narrows the files and objects to some apps, and what they need. Only those are checked and built. */
   selection?: SelectionOptions | undefined;
   /** Is awaited before the images are built, once the commands of `before` have run and the definitions are accepted. */
-  onAccepted?: ((templates: Definitions[]) => Promise<void>) | undefined;
+  onAccepted?: ((templatesAndObjects: Definitions[]) => Promise<void>) | undefined;
 }
+
+/** The options that decide which definitions are loaded. */
+type SourceOptions = ReadOptions & Pick<LoadOptions, 'cluster' | 'objects' | 'selection'>;
 
 /** What the planner compares with what runs. */
 export interface DesiredFiles {
@@ -71,6 +75,7 @@ export interface DesiredFiles {
 export interface LoadedDefinitions extends DesiredFiles {
   /** The definitions before they were rendered. */
   templates: Definitions[];
+  narrowObjects: SelectedFiles['narrowObjects'];
   /** Renders the definitions again with other cluster values, without reading or building anything twice. */
   fillIn(cluster: ClusterValues): Promise<RenderedDefinitions[]>;
 }
@@ -83,11 +88,12 @@ export interface LoadedDefinitions extends DesiredFiles {
 export async function loadDefinitions(context: OperationContext, given: LoadOptions): Promise<LoadedDefinitions> {
   const { files: unpatchedFiles, isComplete, select } = await readFiles(context, given);
   const isolation = given.isolation && withMaskedErrors(context, unpatchedFiles, given.isolation);
-  const options = { ...given, isolation };
-  const { image, local, objects = [] } = options;
+  const { image, local } = given;
   return withMaskedOutput(context, unpatchedFiles, async (masked) => {
-    const patched = await adaptFiles(masked, unpatchedFiles, options, isComplete);
-    const { files: selected, outlines } = await select(masked, patched);
+    const patched = await adaptFiles(masked, unpatchedFiles, { ...given, isolation }, isComplete);
+    const { files: selected, outlines, narrowObjects } = await select(masked, patched);
+    const objects = narrowObjects(given.objects ?? []);
+    const options = { ...given, isolation, objects };
     const files = await checkFiles(masked, await checkPlaceholders(masked, selected, options), options);
     const imageOptions: ImageOptions = typeof image === 'function' ? { build: 'never' } : image;
     // A file that has failed may be the one with `{{image}}`.
@@ -98,8 +104,18 @@ export async function loadDefinitions(context: OperationContext, given: LoadOpti
     const loaded = await withPreparedBuilds(imageSet, [...templates, ...objects], () =>
       renderAndBuild(imageSet, { files, templates }, options),
     );
-    return { ...loaded, outlines, templates };
+    return { ...loaded, outlines, templates, narrowObjects };
   });
+}
+
+/**
+ * Returns the unrendered definitions and the objects that `loadDefinitions` would go on with. It builds nothing.
+ * @throws UnknownIdError; DevclusterError usage for invalid definitions
+ */
+export async function previewDefinitions(context: OperationContext, options: SourceOptions): Promise<Definitions[]> {
+  const { files, select } = await readFiles(context, options);
+  const selected = await select(context, await adaptFiles(context, files, options, false));
+  return [...selected.files.map(checkShape), ...selected.narrowObjects(options.objects ?? [])];
 }
 
 /** Builds the images of a program's objects, which need no other step of `loadDefinitions`. */
@@ -122,16 +138,16 @@ interface ReadFiles {
   select(
     context: OperationContext,
     patched: DefinitionFile[],
-  ): Promise<Pick<LoadedDefinitions, 'outlines'> & { files: DefinitionFile[] }>;
+  ): Promise<Omit<SelectedFiles, 'outlines'> & Pick<DesiredFiles, 'outlines'>>;
 }
 
-async function readFiles(context: OperationContext, options: LoadOptions): Promise<ReadFiles> {
+async function readFiles(context: OperationContext, options: SourceOptions): Promise<ReadFiles> {
   const { selection } = options;
   if (!selection)
     return {
       files: await readDefinitions(context, options),
       isComplete: true,
-      select: async (_, files) => ({ files }),
+      select: async (_, files) => ({ files, narrowObjects: (objects) => [...objects] }),
     };
   const { readWholeProject, selectFiles } = await import('./internal/select-files.ts');
   const project = await readWholeProject(context, { ...options, selection });
@@ -173,7 +189,7 @@ async function renderAndBuild(
   imageSet: ImageSet,
   { files, templates }: { files: readonly DefinitionFile[]; templates: Definitions[] },
   options: LoadOptions,
-): Promise<Omit<LoadedDefinitions, 'templates'>> {
+): Promise<Omit<LoadedDefinitions, 'templates' | 'narrowObjects'>> {
   const { isolation } = options;
   const renderer = createRenderer(imageSet, files, options);
   const render = () => renderer.fillIn(options.cluster);
@@ -187,7 +203,7 @@ async function renderAndBuild(
   // A file may have named an image before its rendering failed.
   if (isolation?.files.size)
     imageSet.images = imageSet.images.filter(({ name }) => JSON.stringify(definitions).includes(name));
-  await options.onAccepted?.(templates);
+  await options.onAccepted?.([...templates, ...(options.objects ?? [])]);
   await buildImages(imageSet);
   if (isolation) failAppsWithoutImage(isolation, definitions, imageSet);
   const images = imageSet.images.filter(({ name }) => !imageSet.errors.has(name));
@@ -209,7 +225,7 @@ function failAppsWithoutImage(
 async function adaptFiles(
   context: OperationContext,
   files: DefinitionFile[],
-  { local, cluster, paths, isolation }: LoadOptions,
+  { local, cluster, paths, isolation }: SourceOptions,
   isComplete: boolean,
 ): Promise<DefinitionFile[]> {
   if (!local) return files;

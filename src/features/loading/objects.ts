@@ -22,10 +22,15 @@ export function loadDefinitionObjects(
   for (const sentence of [...findInvisibleCharacters(definitions), ...describeSecretPlaceholders(definitions)])
     warn(sentence);
   if (!containers) assertNoImages([definitions]);
+  return { ...definitions, secrets: listObjectSecrets(definitions) };
+}
+
+/** Maps each secret that the objects use to the field that uses it. */
+export function listObjectSecrets(definitions: Definitions): Map<string, string> {
   const secrets = allApps(definitions).flatMap(({ id, definition }) =>
     usedSecrets(definition).map(({ key, source }) => [source, `/secrets/${key} of ${id}`] as const),
   );
-  return { ...definitions, secrets: new Map(secrets) };
+  return new Map(secrets);
 }
 
 function describeSecretPlaceholders(definitions: Definitions): string[] {

@@ -106,7 +106,7 @@ async function readCommandOutput(
 }
 
 /** The name is a path in the command's folder, which makes that folder `{{folder}}`. */
-function nameCommandOutput(
+export function nameCommandOutput(
   context: OperationContext,
   { command }: AppsCommand,
   local: LocalSettings | undefined,

@@ -10,16 +10,15 @@ import type { AppsCommand, ClusterConfig } from '../../config/types.ts';
 import { useBuiltImages } from '../builds/images.ts';
 import { checkEntries, findEntryNeedingDocker } from '../catalog/configured-entries.ts';
 import type { OperationContext } from '../context.ts';
-import { checkShape } from '../definitions/check-shape.ts';
 import type { Definitions } from '../definitions/definition.ts';
 import { type LocalSettings, toLocalSettings } from '../definitions/local-settings.ts';
 import type { RenderedDefinitions } from '../definitions/render.ts';
 import { describeFolderNeed, describeImageNeed } from '../definitions/runtime-needs.ts';
 import { type ClusterValues, configuredValues, placeholderEndpoints } from '../loading/cluster-values.ts';
-import { type DesiredFiles, loadDefinitions } from '../loading/load.ts';
-import { patchFiles, patchObjects } from '../loading/local-patches.ts';
+import { type DesiredFiles, loadDefinitions, previewDefinitions } from '../loading/load.ts';
+import { patchObjects } from '../loading/local-patches.ts';
 import { loadDefinitionObjects } from '../loading/objects.ts';
-import { type ReadOptions, readDefinitions } from '../loading/read.ts';
+import { nameCommandOutput, type ReadOptions } from '../loading/read.ts';
 import type { SelectionRequest } from '../loading/selection.ts';
 
 /** What a configuration deploys on its cluster: catalog entries and app definitions. */
@@ -62,8 +61,6 @@ export async function loadProject(
     // `loadDefinitions` rejects the objects' images if there are no containers.
     return items.length > 0 ? [loadDefinitionObjects(warn, items, true, patch)] : [];
   };
-  const findNeedsOf = (templates: readonly Definitions[]) =>
-    findNeeds(context, config, [...templates, ...loadObjects(objects, cluster)]);
   const loaded = await loadDefinitions(context, {
     ...options,
     config,
@@ -76,9 +73,9 @@ export async function loadProject(
     local: apps.length > 0 ? local : undefined,
     image: { build },
     selection: selection && { ...selection, network: config.network },
-    async onAccepted(templates) {
+    async onAccepted(definitions) {
       await checkEntries(context, config.catalog);
-      onAccepted?.({ findNeeds: () => findNeedsOf(templates) });
+      onAccepted?.({ findNeeds: () => findNeeds(context, config, definitions) });
     },
   });
   return {
@@ -86,40 +83,46 @@ export async function loadProject(
     async fillIn(values) {
       const files = await loaded.fillIn(values);
       const render = (items: readonly object[]) =>
-        loadObjects(items, values).map((each) => useBuiltImages(loaded.imageSet, each));
+        loaded.narrowObjects(loadObjects(items, values)).map((each) => useBuiltImages(loaded.imageSet, each));
       // The position of an object only matters to the jobs of `prepare`.
       const definitions = local.prepare?.length
-        ? insertObjects(context.cwd, apps, files, render)
+        ? insertObjects(context, local, apps, files, render)
         : [...files, ...render(objects)];
       return { ...loaded, definitions };
     },
-    findNeeds: () => findNeedsOf(loaded.templates),
+    findNeeds: () =>
+      findNeeds(context, config, [...loaded.templates, ...loaded.narrowObjects(loadObjects(objects, cluster))]),
   };
 }
 
 /**
  * Like a project's `findNeeds`, but it reads the apps only as far as `loadProject` does before it rejects their
  * images. It builds nothing, and leaves the warnings to `loadProject`.
- * @throws DevclusterError for invalid apps
+ * @throws UnknownIdError; DevclusterError for invalid apps
  */
 export async function previewNeeds(
   context: OperationContext,
   config: ClusterConfig,
-  { apps, configFile, runCommand }: Pick<ProjectOptions, 'apps' | 'configFile' | 'runCommand'>,
+  {
+    apps,
+    ids,
+    configFile,
+    runCommand,
+  }: Pick<ProjectOptions, 'apps' | 'configFile' | 'runCommand'> & { ids?: SelectionRequest['ids'] | undefined },
 ): Promise<RuntimeNeeds> {
   const quiet = { ...context, progress: noProgress };
   const cluster = { ...configuredValues(config), ...placeholderEndpoints };
   const local = toLocalSettings(config, configFile);
   // A pipe can only be read once.
   const paths = apps.filter(isPathOrCommand).filter((path) => typeof path !== 'string' || !isOpenPipe(path));
-  const files = await readDefinitions(quiet, { paths, local, runCommand });
-  const patchedFiles = await patchFiles(quiet, files, local, { cluster, hasAllCommands: false });
   const patch = (document: Json) => patchObjects(quiet, document, local, { cluster });
-  const objects = apps.filter((app) => !isPathOrCommand(app));
-  const definitions = [
-    ...patchedFiles.map(checkShape),
-    ...objects.map((object) => loadDefinitionObjects(() => {}, object, true, patch)),
-  ];
+  const objects = apps
+    .filter((app) => !isPathOrCommand(app))
+    .map((app) => loadDefinitionObjects(() => {}, app, true, patch));
+  // A pipe may define any id.
+  const isSelectable = ids !== undefined && paths.length + objects.length === apps.length;
+  const selection = isSelectable ? { ids, network: config.network, report() {} } : undefined;
+  const definitions = await previewDefinitions(quiet, { paths, local, runCommand, cluster, objects, selection });
   return findNeeds(context, config, definitions);
 }
 
@@ -135,11 +138,13 @@ async function findNeeds(
 
 /** Makes each object of `apps` a file of its own, at its position between the files of the other items. */
 function insertObjects(
-  cwd: string,
+  context: OperationContext,
+  local: LocalSettings,
   apps: ProjectOptions['apps'],
   files: readonly RenderedDefinitions[],
   render: (objects: readonly object[]) => RenderedDefinitions[],
 ): RenderedDefinitions[] {
+  const { cwd } = context;
   const remaining = [...files];
   const takeFiles = (path: string) => {
     const end = remaining.findIndex(({ source }) => !folderContains(resolve(cwd, path), resolve(cwd, source)));
@@ -147,7 +152,9 @@ function insertObjects(
   };
   const listed = apps.flatMap((item) => {
     if (typeof item === 'string') return takeFiles(item);
-    return isPathOrCommand(item) ? remaining.splice(0, 1) : render([item]);
+    if (!isPathOrCommand(item)) return render([item]);
+    // A selection may have left out the command's output.
+    return remaining[0]?.source === nameCommandOutput(context, item, local) ? remaining.splice(0, 1) : [];
   });
   return [...listed, ...remaining];
 }

@@ -18,7 +18,7 @@ import { findTemporaryStateHome } from '../../runtime/paths.ts';
 import type { OperationContext } from '../context.ts';
 import { storeLoadedSecrets } from '../project/up.ts';
 import { keepUnreadyCluster, shouldKeepFailedCluster } from './keep.ts';
-import { type CommandOutputs, chooseTemporaryRuntime, findProjectNeeds } from './project-needs.ts';
+import { type CommandOutputs, chooseTemporaryRuntime, type FirstApps, findProjectNeeds } from './project-needs.ts';
 import { acquireReaper, currentOwner } from './reaper.ts';
 
 /** A temporary cluster that is ready. */
@@ -32,21 +32,21 @@ export interface TemporaryCluster extends UpResult {
 
 /**
  * Creates a cluster for tests or `run`, with its secrets. It is removed when its owner ends, even by a crash.
- * @param apps those that will be deployed first; the runtime is chosen for them, unless it is named
+ * @param firstApps the runtime is chosen for them, unless it is named
  * @param owner by default, this process
  * @throws DevclusterError after removing what was created
  */
 export async function startTemporaryCluster(
   context: OperationContext,
   requested: LoadedConfig,
-  apps: readonly (string | object)[],
+  firstApps: FirstApps,
   owner?: ClusterOwner,
 ): Promise<TemporaryCluster> {
   const clusterContext = createClusterContext(context);
   const { name } = requested.config;
   await removeClustersOfKilledRuns(clusterContext, name);
   const commandOutputs: CommandOutputs = new Map();
-  const { loaded, needs } = await prepareRuntimeChoice(context, clusterContext, requested, apps, commandOutputs);
+  const { loaded, needs } = await prepareRuntimeChoice(context, clusterContext, requested, firstApps, commandOutputs);
   // A reaper is a detached process that removes the cluster if its owner dies. Another owner has its own reaper.
   const releaseReaper = owner ? async () => {} : acquireReaper(clusterContext.records.paths.root, context.env);
   const released = new AbortController();
@@ -100,13 +100,14 @@ async function prepareRuntimeChoice(
   context: OperationContext,
   { records }: ClusterContext,
   requested: LoadedConfig,
-  apps: readonly (string | object)[],
+  firstApps: FirstApps,
   commandOutputs: CommandOutputs,
 ): Promise<{ loaded: LoadedConfig; needs: RuntimeNeeds }> {
   const { raw, config } = requested;
   const existing = await records.read(config.name);
-  const isOpen = config.runtime === 'auto' && !existing;
-  const needs = isOpen ? await findProjectNeeds(context, requested, apps, commandOutputs) : {};
+  // The preview also rejects an unknown id, before anything is started.
+  const needsPreview = !existing && (config.runtime === 'auto' || firstApps.onlyApps !== undefined);
+  const needs = needsPreview ? await findProjectNeeds(context, requested, firstApps, commandOutputs) : {};
   // A command can read a cluster whose name the user has chosen, so it must run again once that cluster exists.
   if (!isGeneratedName(config.name)) commandOutputs.clear();
   const runtime = raw.runtime ?? existing?.config.runtime ?? chooseTemporaryRuntime(requested, needs);

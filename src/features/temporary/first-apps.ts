@@ -8,6 +8,7 @@ import type { OperationContext } from '../context.ts';
 import type { Definitions } from '../definitions/definition.ts';
 import { clusterValuesOf } from '../loading/cluster-values.ts';
 import { listChangedIds } from '../loading/problems.ts';
+import type { SelectionRequest } from '../loading/selection.ts';
 import { warnOfSharedMounts } from '../loading/shared-mounts.ts';
 import { deployProject, planProject } from '../project/deploy-project.ts';
 import { loadProject } from '../project/project.ts';
@@ -15,7 +16,7 @@ import { configuredTimeout } from '../project/up.ts';
 import { createClusterDestination } from '../targets/destination.ts';
 import { testDeployOptions } from './cluster.ts';
 import { shouldKeepFailedCluster } from './keep.ts';
-import type { CommandOutputs } from './project-needs.ts';
+import type { CommandOutputs, FirstApps } from './project-needs.ts';
 
 /**
  * Deploys the catalog entries of the cluster's configuration, and these apps. In a test runner's watch mode, a later call
@@ -25,7 +26,7 @@ import type { CommandOutputs } from './project-needs.ts';
 export async function deployFirstApps(
   context: OperationContext,
   cluster: OpenCluster & { commandOutputs?: CommandOutputs | undefined },
-  apps: readonly (string | object)[],
+  { apps, onlyApps, report = () => {} }: FirstApps & Partial<Pick<SelectionRequest, 'report'>>,
   onLoaded: (definitions: readonly Definitions[]) => void,
 ): Promise<void> {
   const { config, configFile, plan } = cluster.record;
@@ -34,6 +35,7 @@ export async function deployFirstApps(
     configFile,
     containers: plan.runtime !== 'process',
     lenient: true,
+    selection: onlyApps && { ids: onlyApps, report },
     async runCommand(commandContext, options) {
       const output = cluster.commandOutputs?.get(options.command);
       cluster.commandOutputs?.delete(options.command);

@@ -1,10 +1,19 @@
 // Reads a temporary cluster's project before its runtime is chosen.
 
-import { fallBackTo } from '#support/ignored-errors';
+import { publishIgnoredError } from '#support/ignored-errors';
 import type { RuntimeNeeds } from '../../cluster/up/choose-runtime.ts';
 import { canRunWithoutDocker } from '../../cluster/up/docker-fallback.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import type { OperationContext } from '../context.ts';
+import { UnknownIdError } from '../loading/selection.ts';
+
+/** The apps with which a temporary cluster starts. */
+export interface FirstApps {
+  /** Paths of files and folders, commands that print definitions, and definitions as objects. */
+  apps: readonly (string | object)[];
+  /** If it is present, only these apps, pods and groups are deployed, and what they need. */
+  onlyApps?: readonly string[] | undefined;
+}
 
 /** The results of the commands of `apps` that have run before the cluster was started, by command. */
 export type CommandOutputs = Map<string, Buffer>;
@@ -18,16 +27,17 @@ export function chooseTemporaryRuntime(
 }
 
 /**
- * Errors are left to the deployment.
+ * Errors other than an unknown id are left to the deployment.
  * @param outputs receives the results of the commands, so that the deployment doesn't run them again
+ * @throws UnknownIdError
  */
 export async function findProjectNeeds(
   context: OperationContext,
   { config, file }: LoadedConfig,
-  apps: readonly (string | object)[],
+  { apps, onlyApps }: FirstApps,
   outputs: CommandOutputs,
 ): Promise<RuntimeNeeds> {
-  if (apps.length + config.catalog.length === 0) return {};
+  if (apps.length + config.catalog.length === 0 && !onlyApps) return {};
   const { previewNeeds } = await import('../project/project.ts');
   const { runRepositoryCommand } = await import('../checkout/repository-command.ts');
   const runCommand: typeof runRepositoryCommand = async (_, options) => {
@@ -36,7 +46,12 @@ export async function findProjectNeeds(
     outputs.set(options.command, output);
     return output;
   };
-  const needs = await previewNeeds(context, config, { apps, configFile: file, runCommand }).catch(fallBackTo({}));
+  const options = { apps, ids: onlyApps, configFile: file, runCommand };
+  const needs = await previewNeeds(context, config, options).catch((error: unknown) => {
+    if (error instanceof UnknownIdError) throw error;
+    publishIgnoredError(error);
+    return {};
+  });
   context.signal.throwIfAborted();
   return needs;
 }

@@ -42,7 +42,7 @@ async function startProject() {
     ]);
   const deployApps = (apps: object[]) => {
     interrupt = new AbortController();
-    return deployFirstApps({ ...context, testFiles: [], signal: interrupt.signal }, cluster, apps, () => {});
+    return deployFirstApps({ ...context, testFiles: [], signal: interrupt.signal }, cluster, { apps }, () => {});
   };
   const readCommands = async () =>
     Object.fromEntries((await destination.marathon.apps()).map(({ id, cmd }) => [id, cmd]));

@@ -127,6 +127,7 @@ export const clusterTopics = {
       "cluster. It exits with the command's exit code.",
     examples: {
       'Run your tests against a new cluster': 'devcluster run -- npm test',
+      'Start only one app and what it needs': 'devcluster run --app /shop/api -- pytest tests/api',
       'Rerun one test against the cluster that is up': 'devcluster run --attach -- pytest -k checkout',
       'Choose the folder for the logs of a failure': 'devcluster run --artifacts logs -- pytest',
     },

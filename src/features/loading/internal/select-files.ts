@@ -3,18 +3,25 @@ import { resolve } from 'node:path';
 import { type DevclusterError, messageOf } from '#support/errors';
 import type { OperationContext } from '../../context.ts';
 import { allApps, type Definitions, toDefinitions } from '../../definitions/definition.ts';
+import { flattenSelection } from '../../definitions/flatten-groups.ts';
 import type { DefinitionFile } from '../../definitions/parse.ts';
 import { mapDocumentApps } from '../../definitions/patches.ts';
 import type { RenderedDefinitions } from '../../definitions/render.ts';
 import type { ClusterValues } from '../cluster-values.ts';
 import { type FailureIsolation, mapFiles } from '../failure-isolation.ts';
 import { withMaskedOutput } from '../masked-output.ts';
+import { listObjectSecrets } from '../objects.ts';
 import { type ReadOptions, readDefinitions } from '../read.ts';
 import type { SelectionOptions } from '../selection.ts';
 import { renderOutline } from './outline.ts';
 import { findUnknownId, listAppIds, resolveSelection } from './resolve-selection.ts';
 
-type SelectOptions = ReadOptions & { cluster: ClusterValues; selection: SelectionOptions };
+interface SelectOptions extends ReadOptions {
+  cluster: ClusterValues;
+  selection: SelectionOptions;
+  /** A program's objects, which belong to the project as its files do. */
+  objects?: readonly RenderedDefinitions[];
+}
 
 /** The files of a project, followed by those that are named beside the ids. */
 export interface WholeProject {
@@ -28,8 +35,10 @@ export interface WholeProject {
 
 export interface SelectedFiles {
   files: DefinitionFile[];
-  /** All files that could be read, with all their apps, but without images and labels. */
+  /** All objects, and all files that could be read, with all their apps, but without images and labels. */
   outlines: RenderedDefinitions[];
+  /** Keeps the selected apps of some of the program's objects. */
+  narrowObjects(objects: readonly RenderedDefinitions[]): RenderedDefinitions[];
 }
 
 export async function readWholeProject(context: OperationContext, options: SelectOptions): Promise<WholeProject> {
@@ -84,14 +93,18 @@ export async function selectFiles(
     outline,
   );
   const named = await mapFiles(options.isolation, files.filter(isNamed), outline);
-  const outlines = [...project, ...named].map((each) => each.outline);
+  const outlines = [...[...project, ...named].map((each) => each.outline), ...(options.objects ?? [])];
   assertKnownIds(context, outlines, isolation, options);
   const namedIds = listAppIds(named.map((each) => each.outline));
   const selection = resolveSelection(outlines, { ...options.selection, ids: [...options.selection.ids, ...namedIds] });
   options.selection.report(selection);
   const narrowed = project.flatMap((each) => narrowFile(each, outlines, selection.ids) ?? []);
   const selected = await mapFiles(options.isolation, narrowed, (file) => assertVariablesSet(file, unsetVariables));
-  return { files: [...selected, ...named.map(({ file }) => file)], outlines };
+  return {
+    files: [...selected, ...named.map(({ file }) => file)],
+    outlines,
+    narrowObjects: (objects) => objects.flatMap((each) => narrowObject(each, outlines, selection.ids) ?? []),
+  };
 }
 
 /** A file that can't be read may define an unknown id, so its error comes first. `--watch` reports such errors itself. */
@@ -127,6 +140,17 @@ function narrowFile(
   });
   const otherGroups = outlines.filter((each) => each !== outline).flatMap(({ groups }) => groups);
   return { ...file, document, selection: { omittedApps, otherGroups } };
+}
+
+function narrowObject(
+  object: RenderedDefinitions,
+  outlines: readonly Definitions[],
+  selectedIds: ReadonlySet<string>,
+): RenderedDefinitions | undefined {
+  const ownIds = object.groups.map(({ id }) => id);
+  const otherGroups = outlines.flatMap(({ groups }) => groups).filter(({ id }) => !ownIds.includes(id));
+  const narrowed = flattenSelection(object, (id) => selectedIds.has(id), otherGroups);
+  return narrowed.apps.length > 0 ? { ...narrowed, secrets: listObjectSecrets(narrowed) } : undefined;
 }
 
 function assertVariablesSet(file: DefinitionFile, unsetVariables: WholeProject['unsetVariables']): DefinitionFile {

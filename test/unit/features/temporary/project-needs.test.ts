@@ -46,7 +46,7 @@ describe("a project's needs", () => {
     const env = { PATH: process.env.PATH };
     const loaded = await loadConfig({ cwd, env });
     const context = { cwd, env, progress: noProgress, signal: new AbortController().signal };
-    return findProjectNeeds(context, loaded, [...loaded.config.apps, ...objects], new Map());
+    return findProjectNeeds(context, loaded, { apps: [...loaded.config.apps, ...objects] }, new Map());
   }
 
   it.each<[string, object, Files, object[]?]>([
