@@ -1,10 +1,11 @@
 // The client for the agents' routes that copy persistent volumes.
-import { PassThrough, pipeline, Readable } from 'node:stream';
+import { Readable } from 'node:stream';
 import type { SwapRequest } from '#protocols/devcluster/trash';
 import { resultTrailer, type VolumeList, volumesPath } from '#protocols/devcluster/volumes';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError, messageOf } from '#support/errors';
 import { type HttpCall, httpCall, httpStream } from '#support/http/client';
+import { readAndFreeChunks } from '#support/http/free-chunks';
 import {
   type AgentAccess,
   type AgentRoute,
@@ -35,7 +36,7 @@ export async function fetchNodeVolumes(
 }
 
 /**
- * Yields a volume's data as a tar archive.
+ * Yields a volume's data as a tar archive. Each chunk is only valid until the next one is requested.
  * @throws DevclusterError COPY_FAILED, unless the archive is complete and no task has used the volume
  */
 export async function* downloadVolume(node: AgentRoute, id: string, signal: AbortSignal): AsyncGenerator<Buffer> {
@@ -47,8 +48,7 @@ export async function* downloadVolume(node: AgentRoute, id: string, signal: Abor
     });
     failOnStall(body);
     if (body.statusCode !== 200) throw new AgentError(Buffer.concat(await body.toArray()).toString('utf8'));
-    // Reading the body itself would copy its buffered chunks into one, which a stream of objects doesn't do.
-    yield* pipeline(body, new PassThrough({ objectMode: true }), () => {});
+    yield* readAndFreeChunks(body);
     const result = body.trailers[resultTrailer] ?? 'the response is incomplete';
     if (result !== 'ok') throw new AgentError(decodeURIComponent(result));
   } catch (error) {

@@ -43,7 +43,10 @@ export interface AgentData {
   readonly node: NodePlan;
   /** A failure gives unknown listings instead of an error. */
   list(options?: ListOptions): Promise<AgentContent>;
-  /** Yields a volume that no task uses as a tar archive. @throws if the archive is incomplete */
+  /**
+   * Yields a volume that no task uses as a tar archive. Each chunk is only valid until the next one is requested.
+   * @throws if the archive is incomplete
+   */
   packVolume(id: string): AsyncIterable<Buffer>;
 }
 

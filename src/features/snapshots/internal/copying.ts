@@ -41,15 +41,14 @@ export function assertFreeSpace(neededBytes: number, freeBytes: number, disk: st
 
 /** Returns a function that passes archives through, and shows in the step how much of the total they have had. */
 export function createByteCounter(step: StepHandle, totalBytes: number) {
-  let [copiedBytes, lastText] = [0, ''];
+  let [copiedBytes, lastPercent] = [0, -1];
   return async function* countBytes(archive: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
     for await (const chunk of archive) {
       copiedBytes += chunk.length;
       // The total is an estimate, which an archive may exceed.
       const percent = Math.min(99, Math.floor((100 * copiedBytes) / totalBytes));
-      const text = totalBytes > 0 ? `${percent}% of ${formatByteSize(totalBytes)}` : '';
-      if (text !== lastText) step.update(text);
-      lastText = text;
+      if (totalBytes > 0 && percent !== lastPercent) step.update(`${percent}% of ${formatByteSize(totalBytes)}`);
+      lastPercent = percent;
       yield chunk;
     }
   };

@@ -38,6 +38,7 @@ const compressions = [
 ];
 
 export interface SnapshotWriter {
+  /** It has written each chunk before it requests the next one. */
   addVolume(archive: AsyncIterable<Buffer>): Promise<Pick<SavedVolume, 'member' | 'crc32'>>;
   /** Adds the manifest, and waits until everything is on the disk. @returns the file's size */
   finish(manifest: Manifest): Promise<number>;

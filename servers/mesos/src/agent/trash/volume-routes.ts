@@ -10,6 +10,7 @@ import { messageOf } from '#support/errors';
 import { isEmptyFolder } from '#support/files/file-io';
 import { measureFolders } from '#support/files/large-folders';
 import { removeTree } from '#support/files/remove-tree';
+import { writeAndFreeChunks } from '#support/http/free-chunks';
 import { HttpError, type HttpHandler, type HttpRequest, handled, type Route } from '#support/http/server';
 import { packFolder, unpackFolder } from './archives.ts';
 import { readContentId } from './content-ids.ts';
@@ -84,7 +85,7 @@ async function listVolumes(store: VolumeStore, measures: boolean): Promise<Volum
 async function sendVolume(store: VolumeStore, id: string, response: ServerResponse): Promise<typeof handled> {
   const folder = ensureVolumeFolder(store, findUnusedVolume(await store.readVolumes(), id));
   response.writeHead(200, { 'Content-Type': 'application/x-tar', Trailer: resultTrailer });
-  const result = await packFolder(folder, response, store.trash.closing.signal)
+  const result = await writeAndFreeChunks(response, (output) => packFolder(folder, output, store.trash.closing.signal))
     .then(async () => {
       // A task may have started meanwhile, or the volume may have been destroyed.
       findUnusedVolume(await store.readVolumes(), id);

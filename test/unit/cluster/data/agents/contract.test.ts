@@ -69,7 +69,7 @@ describe.each([
   it('packs a volume, and fails for one that it lacks', async () => {
     const { data, folder } = await setUp(kind);
     folder.addVolume('/db');
-    const input = await buffer(data.packVolume(volumeOf('/db')));
+    const input = Buffer.concat(await Array.fromAsync(data.packVolume(volumeOf('/db')), (chunk) => Buffer.from(chunk)));
     expect(spawnSync('tar', ['-xOf', '-', './rows'], { input, encoding: 'utf8' }).stdout).toBe('rows of /db');
     await expect(buffer(data.packVolume(volumeOf('/other')))).rejects.toThrow(volumeOf('/other'));
   });
