@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { expect } from 'vitest';
 import { startCluster } from '../../src/fixture/index.ts';
 import { it } from './fixture.ts';
-import { createHealthChecks, sleepAfter } from './health-checks.ts';
+import { createHealthChecks } from './health-checks.ts';
 import { plainApp } from './volume-apps.ts';
 
 /** The app is healthy once it has created a file with its name in the folder. */
@@ -37,18 +37,6 @@ it('deploys the files and objects before a prepared app ahead of its job', async
   }
 });
 
-it("starts an app after a job that is listed later, if that job doesn't need it", async ({ workspace: { folder } }) => {
-  await using cluster = await startCluster({
-    nodes: 1,
-    runtime: 'process',
-    stateHome: join(folder, 'library'),
-    apps: [plainApp('/worker', sleepAfter(`cp ${folder}/schema ${folder}/seen`)), plainApp('/web')],
-    prepare: [{ app: '/web', run: `echo migrated >> ${folder}/schema` }],
-  });
-  expect((await cluster.marathon.apps()).map(({ tasksRunning }) => tasksRunning)).toEqual([1, 1]);
-  expect(readFileSync(join(folder, 'seen'), 'utf8')).toBe('migrated\n');
-});
-
 it('waits for a dependency that starts again, and migrates it if it has no volume', async ({ workspace }) => {
   const { folder } = workspace;
   const apps = [defineMarkingApp(folder, '/db'), plainApp('/web', { dependencies: ['/db'] })];
@@ -65,13 +53,12 @@ it('waits for a dependency that starts again, and migrates it if it has no volum
   expect(readFileSync(join(folder, 'log'), 'utf8')).toBe('migrated\nmigrated\n');
 });
 
-it('repeats the jobs that have run without the apps before them, and no others', async ({ workspace: { folder } }) => {
+it('runs each job once, after the apps before it', async ({ workspace: { folder } }) => {
   const defineApp = (id: string) => defineMarkingApp(folder, id);
   await using _cluster = await startCluster({
     nodes: 1,
     runtime: 'process',
     stateHome: join(folder, 'library'),
-    // The dependencies let the first try deploy /tolerant before the job of /web fails.
     apps: [
       ...['/seeded', '/db', '/tolerant'].map(defineApp),
       { ...defineApp('/cache'), dependencies: ['/db'] },

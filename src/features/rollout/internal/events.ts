@@ -107,7 +107,7 @@ export interface DeploymentProgress extends Omit<EndRecorder, 'observe'> {
   readonly failedTask: FailedTask | undefined;
   /**
    * Waits up to `withinMs` for the deployment, a task or the stream to end. An end since the last call counts too.
-   * The tasks of removed apps only count after the deployment's end.
+   * The tasks of removed apps, and other deployments of the same apps, only count after the deployment's end.
    * @returns false after a timeout
    */
   waitForUpdate(withinMs: number): Promise<boolean>;
@@ -208,6 +208,9 @@ export function followDeployment(
       progress.end = knownEnd ?? end;
       updates.set();
     }
+    // An empty change ends at once, and then waits for apps that an earlier deployment is starting.
+    if (progress.end && event.eventType === 'deployment_success' && endIn(event, event.id)?.apps.some(isOurs))
+      updates.set();
     if (event.eventType === 'deployment_step_success' && event.plan.id === deploymentId) {
       const actionsText = event.currentStep.actions
         .map((action) => `${action.action} ${action.app ?? action.pod}`)

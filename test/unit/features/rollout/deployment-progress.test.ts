@@ -80,6 +80,20 @@ describe('the progress of instances', () => {
     expect(await progress.waitForUpdate(0)).toBe(isUpdate);
   });
 
+  it.each([
+    ['/shop/web', true],
+    ['/other', false],
+  ])('after its own end, takes the success of a deployment of %s as an update: %s', async (app, isUpdate) => {
+    const plan = { steps: [{ actions: [{ action: 'ScaleApplication', app }] }] };
+    const success = { eventType: 'deployment_success', id: 'earlier', plan } as unknown as MarathonEvent;
+    const progress = followDeployment(
+      { attached: Promise.resolve(), follow: (listener) => listener(success) },
+      { deploymentId: 'd', version: '', end: { state: 'success', apps: [] } },
+      { isOurs: (id) => id === '/shop/web', onInstance: () => {} },
+    );
+    expect(await progress.waitForUpdate(0)).toBe(isUpdate);
+  });
+
   it('tracks the uptime of the newest instance, and how observed tasks ended', () => {
     const passed = [0, 0, 300, 0, 50, 20];
     let tell: (event: MarathonEvent) => void = () => {};
