@@ -279,7 +279,7 @@ describe('prepare', () => {
       expect([await readLog(), await readVersion()]).toEqual(['compile1 migrate1 compile2', '2']);
       terminal.type('p');
       await until(readLog, (text) => text === 'compile1 migrate1 compile2 compile2 migrate2');
-      await terminal.sees('no app has changed');
+      await terminal.sees('the due jobs have run');
       save({ V: '3' });
       await terminal.sees('saved: marathon.json');
       await deploy();
@@ -295,8 +295,24 @@ describe('prepare', () => {
     onTestFinished(async () => void (watch.child.kill('SIGINT') && (await watch.ended)));
     await watch.waitForOutput('It runs again on the key p');
     save({ V: '2' });
-    await watch.waitForOutput(`✔ deploy ${id}`);
+    await watch.waitForOutput(new RegExp(`a save doesn't run it again[^]*✔ deploy ${id}`));
     expect([await readLog(), await readVersion()]).toEqual(['1', '2']);
+  });
+
+  it("doesn't migrate at the start of --watch if a file was saved before it could", async () => {
+    const { id, parent, write, save, spawn, readLog } = createProject();
+    const prepare = [
+      { app: id, run: 'test -e mended', onSave: true },
+      { app: id, run: 'echo migrated >>../log' },
+    ];
+    save({ CODE: '{{folder}}' });
+    write('devcluster.yml', { prepare });
+    const watch = spawn('deploy', '--watch');
+    onTestFinished(async () => void (watch.child.kill('SIGINT') && (await watch.ended)));
+    await watch.waitForOutput(`Preparing ${id} failed`);
+    writeFileSync(join(parent, 'project/mended'), '');
+    await watch.waitForOutput(new RegExp(`${id} hasn't migrated[^]*✔ deploy ${id}`));
+    expect(await readLog()).toBe('');
   });
 
   it('is named by an `up` that has done nothing else', async () => {

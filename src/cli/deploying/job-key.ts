@@ -6,6 +6,8 @@ import type { WatchFront } from '../../features/watch/front.ts';
 import type { CommandContext } from '../table/spec.ts';
 
 const jobKey = 'p';
+/** Keys that follow each other this closely are a typed word, such as `help`, which must not migrate. */
+const typingPauseMs = { before: 1000, after: 400 };
 
 /** @param hasStatus whether a cluster's status is shown, without which no key is read */
 export function createJobKey(
@@ -20,14 +22,21 @@ export function createJobKey(
       if (note && note !== lastNote) progress.note(note);
       lastNote = note;
     },
-    onJobsRequested:
-      onKey &&
-      ((listener) =>
-        onKey((key) => {
-          if (key.toLowerCase() !== jobKey) return;
-          progress.note('Running the jobs of `prepare` that are due.');
-          listener();
-        })),
+    onJobsRequested: onKey && ((listener) => onKey(detectSingleKey(jobKey, listener))),
+  };
+}
+
+/** Returns a listener for all keys, which calls `listener` if this key is pressed by itself, once or several times. */
+export function detectSingleKey(wanted: string, listener: () => void): (key: string) => void {
+  let lastOtherAt = -Infinity;
+  let timer: NodeJS.Timeout | undefined;
+  return (key) => {
+    // Many users confirm a key with Enter.
+    if (key === '\n') return;
+    clearTimeout(timer);
+    if (key.trim().toLowerCase() !== wanted) lastOtherAt = performance.now();
+    else if (performance.now() - lastOtherAt > typingPauseMs.before)
+      timer = setTimeout(listener, typingPauseMs.after).unref();
   };
 }
 

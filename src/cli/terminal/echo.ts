@@ -1,5 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { isatty } from 'node:tty';
+import { publishIgnoredError } from '#support/ignored-errors';
 
 /**
  * Turns the terminal's echo of typed keys on or off, and with it the wait for Enter. Node.js only offers the raw mode,
@@ -15,6 +16,7 @@ export function setEcho(isOn: boolean): void {
 /** Passes on each key, or all of a pasted text at once. @returns a function that stops reading */
 export function readKeys(listener: (key: string) => void): () => void {
   const onData = (data: Buffer) => listener(data.toString());
-  process.stdin.on('data', onData).resume();
-  return () => void process.stdin.off('data', onData).pause();
+  // A terminal that is closed fails the read, and ends the command with SIGHUP.
+  process.stdin.on('data', onData).on('error', publishIgnoredError).resume();
+  return () => void process.stdin.off('data', onData).off('error', publishIgnoredError).pause();
 }

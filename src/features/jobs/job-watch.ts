@@ -7,9 +7,11 @@ import { type FileStates, guessJobOutput, listChangedFiles } from './internal/jo
 export interface JobWatch {
   /**
    * The apps whose jobs the user has asked for, by starting the command or with a key. A save only runs the jobs with
-   * `onSave`, since a migration may still be half written. An app leaves the set when its jobs begin, or aren't due.
+   * `onSave`, since a migration may still be half written. An app leaves the set when such a job begins or isn't due, or at a save of its files.
    */
   requestedIds: Set<string>;
+  /** The apps whose requested jobs have begun, but haven't succeeded. */
+  unfinishedIds: Set<string>;
   /** Is told of each success, with the last line of the jobs' output. */
   reportSuccess(app: string, lastLine: string | undefined): void;
   /** Is told the files of a project's folder before and after a successful run of an app's jobs. */
@@ -26,6 +28,7 @@ export function createJobWatch(warn: (text: string) => void, reportSuccess: JobW
   const readTime = (file: string) => valueOr(() => lstatSync(file).mtimeMs, undefined);
   return {
     requestedIds: new Set(),
+    unfinishedIds: new Set(),
     reportSuccess,
     recordRun(app, { folder, before, after }) {
       const changes = [...(histories.get(app)?.changes.slice(-2) ?? []), listChangedFiles(before, after)];

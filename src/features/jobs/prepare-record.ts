@@ -16,6 +16,7 @@ export interface PrepareRecord {
   /** Returns undefined unless the last run has succeeded with these commands. `at` is in milliseconds since 1970. */
   readSuccess(commands: unknown): Promise<{ state: PrepareState; at: number } | undefined>;
   recordStart(): Promise<void>;
+  forgetSuccess(): Promise<void>;
   recordSuccess(commands: unknown, state: PrepareState): Promise<void>;
 }
 
@@ -43,6 +44,7 @@ export function openPrepareRecord(context: OperationContext, destination: Destin
     async recordStart() {
       await Promise.all([write('started', app), write('succeeded', '')]);
     },
+    forgetSuccess: () => write('succeeded', ''),
     async recordSuccess(commands, state) {
       await write('state', JSON.stringify(state));
       await write('succeeded', hashJson(commands));

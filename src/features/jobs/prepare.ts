@@ -82,6 +82,11 @@ export async function prepareApps(
   const commandSeconds = local.timeouts?.command ?? defaultCommandSeconds;
   for (const appJobs of iterateAppJobs(context, destination, batch, options)) {
     const run = { ...appJobs, context, destination, batch, options, commandSeconds, folder: folderOf(context, local) };
+    await warnOfUnfinishedJobs(run);
+    if (run.jobs.length === 0) {
+      await keepJobsDue(run);
+      continue;
+    }
     if (run.jobs[0]!.startsInFolder) warnOfOtherCheckout(context, local, `\`prepare\` of ${run.id} runs from`);
     // The lock isn't held during the wait, so another command may run the jobs meanwhile.
     if (!(await runIfDue(run, turn.mayRunJobs()))) {
@@ -93,6 +98,11 @@ export async function prepareApps(
   }
 }
 
+/** A save changes the app without its jobs. Afterwards nothing else would show a new image under the same name. */
+async function keepJobsDue({ inputs, record }: PrepareRun): Promise<void> {
+  if (!inputs.hasSameSource && (await inputs.isAppChanging())) await record.forgetSuccess();
+}
+
 /** @returns false if the jobs are due, but may not run yet */
 function runIfDue(run: PrepareRun, mayRun: boolean): Promise<boolean> {
   const { context, destination, id, commandSeconds } = run;
@@ -102,7 +112,7 @@ function runIfDue(run: PrepareRun, mayRun: boolean): Promise<boolean> {
       if (mayRun) await runStep(context.progress, `prepare ${id}`, (step) => runJobs(run, step));
       return mayRun;
     }
-    settleRequest(run);
+    settleRequest(run, 'done');
     context.progress.detail(`prepare ${id} is skipped, since nothing has changed; \`deploy --prepare\` runs it`);
     return true;
   });
@@ -125,8 +135,23 @@ async function areJobsDue({
 }
 
 /** From now on, `deploy --watch` only runs the jobs of a save, until the user asks again. */
-function settleRequest({ id, allCommands, options }: PrepareRun): void {
-  if (!allCommands) options.jobWatch?.requestedIds.delete(id);
+function settleRequest({ id, allCommands, options: { jobWatch } }: PrepareRun, stage: 'begun' | 'done'): void {
+  if (allCommands || !jobWatch) return;
+  jobWatch.requestedIds.delete(id);
+  if (stage === 'begun') jobWatch.unfinishedIds.add(id);
+  else jobWatch.unfinishedIds.delete(id);
+}
+
+/** A save that mends a failed migration deploys the app, which must not look as if the migration had run. */
+async function warnOfUnfinishedJobs({ context, id, allCommands, record, options }: PrepareRun): Promise<void> {
+  const unfinishedIds = options.jobWatch?.unfinishedIds;
+  if (!allCommands || !unfinishedIds?.has(id)) return;
+  // Another command may have run the jobs meanwhile.
+  if (await record.readSuccess(allCommands)) unfinishedIds.delete(id);
+  else
+    context.progress.warn(
+      adaptCommands`\`prepare\` of ${id} has failed, and a save doesn't run it again. Press p, or run \`devcluster deploy\`.`,
+    );
 }
 
 async function runJobs(run: PrepareRun, step: StepHandle): Promise<void> {
@@ -146,9 +171,9 @@ async function runJobs(run: PrepareRun, step: StepHandle): Promise<void> {
   const filesBefore = await inputs.readFiles();
   const state = await inputs.readState(await inputs.fetchData(), filesBefore);
   await record.recordStart();
-  settleRequest(run);
   let lastLine: string | undefined;
   for (const [i, job] of jobs.entries()) {
+    if (!items[i]!.onSave) settleRequest(run, 'begun');
     const texts = {
       title: [commands[i]].flat().join(' '),
       nextRun: describeNextRun(items[i]!, jobWatch !== undefined),
@@ -156,6 +181,7 @@ async function runJobs(run: PrepareRun, step: StepHandle): Promise<void> {
     lastLine =
       (await runPrepareJob(context, destination, job, { ...options, ...texts, commandSeconds, step })) ?? lastLine;
   }
+  settleRequest(run, 'done');
   jobWatch?.reportSuccess(id, lastLine);
   const after = filesBefore && (await inputs.readFiles());
   const finalState = after ? inputs.addOutput(state, filesBefore, after) : state;
@@ -179,12 +205,12 @@ function* iterateAppJobs(
     const definition = definitions.get(id)!;
     const allItems = prepare.filter(({ app }) => toAbsoluteId(app) === id);
     const items = jobWatch?.requestedIds.has(id) === false ? allItems.filter(({ onSave }) => onSave) : allItems;
-    if (items.length === 0) continue;
     const [commands, allCommands] = [items.map(({ run }) => run), allItems.map(({ run }) => run)];
-    const jobs = commands.map((run) =>
+    const allJobs = allCommands.map((run) =>
       createAppJob(destination, definition, { command: toCommand(run), env: [], folder }),
     );
-    const { startsInFolder } = jobs[0]!;
+    const jobs = allJobs.filter((_, i) => items.includes(allItems[i]!));
+    const { startsInFolder } = allJobs[0]!;
     const isKept = keptIds?.includes(id) === true;
     const hasSameSource = sameSourceIds?.includes(id) === true;
     const app = {

@@ -81,6 +81,7 @@ export async function watchDeployment(
       isWritable: (file) =>
         !definitionFiles.has(file) && [...watch.writableFolders].some((folder) => folderContains(folder, file)),
       async deploy(saved, signal) {
+        watch.hasSaveSinceRequest = !isRequested && saved.length > 0;
         isRequested = false;
         await waitForFolder(context.cwd, signal).catch((error: unknown) => signal.aborted || stop.abort(error));
         return deploySave({ ...context, signal, runningCommands }, watch, saved);

@@ -142,11 +142,14 @@ async function advanceWipe(wipe: AppWipe, state: UpgradeState): Promise<boolean>
   return performance.now() - wipe.queuedSince >= launchWaitMs;
 }
 
-/** The tasks keep their time to stop. One with a fixed port is waited for, since the next task may need that port. */
+/** The tasks keep their time to stop. One is waited for if the next task may need its port, or write to its volume. */
 async function forgetStoppingTasks(wipe: AppWipe): Promise<void> {
   const { effects, id, versions, wipedIds, signal } = wipe;
-  if (!effects.listStoppingTasks || [...versions.values()].some((app) => !app || listFixedHostPorts(app).length > 0))
-    return;
+  const sharesNothing = (app: AppJson | undefined) =>
+    app !== undefined &&
+    listFixedHostPorts(app).length === 0 &&
+    !app.container?.volumes?.some((volume) => 'mode' in volume && volume.mode === 'RW');
+  if (!effects.listStoppingTasks || ![...versions.values()].every(sharesNothing)) return;
   const taskIds = (await effects.listStoppingTasks(id)).filter((each) => !wipedIds.has(each));
   if (taskIds.length === 0) return;
   signal?.throwIfAborted();

@@ -193,6 +193,9 @@ export function followDeployment(
   // Each update makes the wait read all apps, which tells it nothing while tasks end because their app is removed.
   const isExpectedEnd = (event: MarathonEvent) =>
     !progress.end && event.eventType === 'status_update_event' && removed.includes(event.appId);
+  // An empty change ends at once, and then waits for apps that an earlier deployment is starting.
+  const isSuccessOfOtherDeployment = (event: MarathonEvent) =>
+    progress.end && event.eventType === 'deployment_success' && endIn(event, event.id)?.apps.some(isOurs);
   watch.follow((event) => {
     if (event === 'end') {
       progress.broken = true;
@@ -208,9 +211,7 @@ export function followDeployment(
       progress.end = knownEnd ?? end;
       updates.set();
     }
-    // An empty change ends at once, and then waits for apps that an earlier deployment is starting.
-    if (progress.end && event.eventType === 'deployment_success' && endIn(event, event.id)?.apps.some(isOurs))
-      updates.set();
+    if (isSuccessOfOtherDeployment(event)) updates.set();
     if (event.eventType === 'deployment_step_success' && event.plan.id === deploymentId) {
       const actionsText = event.currentStep.actions
         .map((action) => `${action.action} ${action.app ?? action.pod}`)

@@ -218,3 +218,9 @@ export function listTouchedIds(decision: SaveDecision): string[] {
 export function isSavedFor({ owners }: SaveDecision, id: string, changedIds: ReadonlySet<string>): boolean {
   return owners.some((ids) => ids.includes(id) && ids.every((other) => other === id || !changedIds.has(other)));
 }
+
+/** Whether the app's jobs may see a saved file. A definition, the settings and a live folder hold no migration. */
+export function mayBringMigration({ apps, hasUnownedFile }: SaveDecision, id: string): boolean {
+  const isCode = (role: FileRole) => role === 'source' || role === 'buildInput' || role === 'buildFile';
+  return hasUnownedFile || apps.get(id)?.verdicts.some(isCode) === true;
+}

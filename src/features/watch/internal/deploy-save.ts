@@ -2,6 +2,7 @@
 
 import { toAbsoluteId } from '#protocols/marathon/definition/path-id';
 import { untilAborted } from '#support/async/promises';
+import { adaptCommands } from '#support/command-lines';
 import { fallBackTo } from '#support/ignored-errors';
 import type { OperationContext } from '../../context.ts';
 import { beginDeployments, pushPlannedImages } from '../../deploy/deploy.ts';
@@ -11,7 +12,7 @@ import { emptyChange } from '../../rollout/change.ts';
 import { type Deployed, type DeployOptions, runDeployment } from '../../rollout/run-deployment.ts';
 import type { SaveReport } from '../front.ts';
 import type { SavePlan } from './apply-plan.ts';
-import { decideSave, listDecidedIds, type SaveDecision } from './decide-save.ts';
+import { decideSave, listDecidedIds, mayBringMigration, type SaveDecision } from './decide-save.ts';
 import { inspectSave } from './inspect-save.ts';
 import type { SaveBatch } from './member-plans.ts';
 import { isClusterRemoved } from './outages.ts';
@@ -126,13 +127,22 @@ function startRollouts(save: Save, { planned, plan, options }: PreparedSave): bo
   return hasErrors;
 }
 
-/** Passes the user's wish for the jobs on to their apps, and says which jobs a save leaves out. */
-function requestJobs({ watch, decision }: Save, { local }: PlannedDeployment): void {
-  const items = (local?.prepare ?? []).filter(({ app }) => watch.appFiles.has(toAbsoluteId(app)));
-  watch.front.reportSkippedJobs(items.filter(({ onSave }) => !onSave));
-  if (!decision.requestsJobs) return;
-  watch.wantsJobs = false;
-  for (const { app } of local?.prepare ?? []) watch.jobs.requestedIds.add(toAbsoluteId(app));
+/** Passes the user's wish for the jobs on to their apps, unless a later save may have brought a half-written migration. */
+function requestJobs({ watch, decision, report }: Save, { local }: PlannedDeployment): void {
+  const { requestedIds } = watch.jobs;
+  const skipped = (local?.prepare ?? []).filter(({ app, onSave }) => !onSave && watch.appFiles.has(toAbsoluteId(app)));
+  watch.front.reportSkippedJobs(skipped);
+  if (decision.requestsJobs) {
+    watch.wantsJobs = false;
+    watch.hasRunJobs = false;
+    for (const { app } of local?.prepare ?? []) requestedIds.add(toAbsoluteId(app));
+  }
+  if (!watch.hasSaveSinceRequest) return;
+  for (const id of skipped.map(({ app }) => toAbsoluteId(app)))
+    if (mayBringMigration(decision, id) && requestedIds.delete(id)) {
+      const text = adaptCommands`\`prepare\` of ${id} hasn't migrated, since files were saved before it could. Press p, or run \`devcluster deploy\`.`;
+      report.onDecided({ level: 'warn', text });
+    }
 }
 
 function listOwnAttempts({ scheduler: { schedule } }: Watch): Attempt[] {
@@ -147,7 +157,7 @@ async function finishSave(save: Save, prepared: PreparedSave, hasNewErrors: bool
   context.signal.throwIfAborted();
   const hasNews = ({ goal, origin, phase }: Attempt) =>
     phase === 'failed' || (goal !== 'jobs' && origin.changes.length > 0);
-  if (!hasNewErrors && !listOwnAttempts(watch).some(hasNews)) report.onUnchanged();
+  if (!hasNewErrors && !listOwnAttempts(watch).some(hasNews)) reportNoChange(save);
   await watch.reporter.printed;
   await prepared.warnOfEffects();
   // An app that waits has an image that no version names yet. The next save doesn't wait for the removal.
@@ -156,6 +166,11 @@ async function finishSave(save: Save, prepared: PreparedSave, hasNewErrors: bool
   );
   if (watch.destination.cluster && !isWaiting)
     void watch.images.removeUnused(context.signal).catch(fallBackTo(undefined));
+}
+
+function reportNoChange({ watch, decision, report }: Save): void {
+  if (!decision.requestsJobs || decision.files.length > 0 || watch.scheduler.schedule.save === 1) report.onUnchanged();
+  else report.onDecided({ level: 'note', text: watch.hasRunJobs ? 'the due jobs have run' : 'no job is due' });
 }
 
 /** An empty change yields an outcome without touching any app. */

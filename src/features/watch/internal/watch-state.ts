@@ -43,6 +43,10 @@ export interface Watch extends Planner, WatchedOutput {
   jobs: JobWatch;
   /** Whether the next plan runs all due jobs, as the first one does. */
   wantsJobs: boolean;
+  /** Whether any job has succeeded since that plan. */
+  hasRunJobs?: boolean;
+  /** Whether a file was saved after the start, or after the user last asked for the jobs. */
+  hasSaveSinceRequest: boolean;
   reporter: RolloutReporter;
   /** Resolves at the next change of the schedule. */
   nextSchedule: PromiseWithResolvers<void>;
@@ -79,8 +83,15 @@ export function createWatch(
     saveState: { apps: new Map(), onChange() {} },
     appFiles: new Map(),
     claim: createWatchClaim(context, destination),
-    jobs: createJobWatch((text) => progress.warn(text), front.reportJob),
+    jobs: createJobWatch(
+      (text) => progress.warn(text),
+      (app, lastLine) => {
+        watch.hasRunJobs = true;
+        front.reportJob(app, lastLine);
+      },
+    ),
     wantsJobs: true,
+    hasSaveSinceRequest: false,
     images: createImageCleaner(env),
     reporter: createRolloutReporter((text) => progress.note(text)),
     nextSchedule: Promise.withResolvers(),

@@ -1,6 +1,7 @@
 // Checks when a deployment starts the jobs of `prepare`. integration/prepare.test.ts runs real jobs.
 import { expect, it } from 'vitest';
 import { createInputs } from '../../../../src/features/jobs/internal/prepare-inputs.ts';
+import { createJobWatch, type JobWatch } from '../../../../src/features/jobs/job-watch.ts';
 import { prepareApps } from '../../../../src/features/jobs/prepare.ts';
 import { openPrepareRecord } from '../../../../src/features/jobs/prepare-record.ts';
 import type { ClusterDestination } from '../../../../src/features/targets/destination.ts';
@@ -30,10 +31,10 @@ async function createMigratedCluster() {
   await record.recordSuccess(['./migrate'], await inputs.readState(await inputs.fetchData(), undefined));
 
   /** Prepares a deployment of the app. @returns whether the user sees the step of its migration */
-  const startsMigration = async (app: typeof migrated) => {
+  const startsMigration = async (app: typeof migrated, jobWatch?: JobWatch) => {
     const local = { apps: [], prepare: [{ app: '/web', run: './migrate' }] };
     const turn = { mayRunJobs: () => true, waitToRunJobs: async () => {} };
-    const options = { local, turn, timeoutSeconds: 60, jobSignal: context.signal };
+    const options = { local, turn, jobWatch, timeoutSeconds: 60, jobSignal: context.signal };
     await prepareApps(context, destination, { apps: [app], groups: [] }, options).catch((error) => {
       if (error !== noMesos) throw error;
     });
@@ -55,5 +56,20 @@ it('migrates before a new commit with the same definition', async () => {
 it("migrates an unchanged app again after a later migration hasn't succeeded", async () => {
   const { record, startsMigration } = await createMigratedCluster();
   await record.recordStart();
+  expect(await startsMigration(migrated)).toBe(true);
+});
+
+it('leaves the migration due after a save has changed the app without it, even if only a label shows that', async () => {
+  const { startsMigration } = await createMigratedCluster();
+  const rebuilt = { ...migrated, labels: { 'devcluster.commit': 'bbbbbbb' } };
+  expect(
+    await startsMigration(
+      rebuilt,
+      createJobWatch(
+        () => {},
+        () => {},
+      ),
+    ),
+  ).toBe(false);
   expect(await startsMigration(migrated)).toBe(true);
 });
