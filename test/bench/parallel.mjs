@@ -1,6 +1,7 @@
 // npm run bench parallel [-- RUNS]: `up` of twelve container apps in twelve files, each of which listens after two seconds,
 // with default settings, beside `docker compose up --wait` of the same containers. Both run the same health check
-// in the container, with the same interval. It needs Docker, BusyBox, and Compose 2 or later as a plugin or in the PATH.
+// in the container: devcluster with Marathon's default times, and Compose every second. It needs Docker, BusyBox, and
+// Compose 2 or later as a plugin or in the PATH.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -20,7 +21,6 @@ const appNames = Array.from({ length: 12 }, (_, i) => `app-${i + 1}`);
 const script = 'trap exit TERM; busybox sleep 2; echo ok >/index.html; busybox httpd -f -p 8080 -h / & wait';
 const command = ['sh', '-c', script];
 const check = 'busybox wget -q -O /dev/null http://127.0.0.1:8080/';
-const intervalSeconds = 1;
 const variants = [
   { title: 'docker compose up --wait', measure: measureCompose },
   { title: 'up from no cluster', measure: measureUp },
@@ -68,7 +68,7 @@ function writeDefinitions(folder) {
     mem: 32,
     networks: [{ mode: 'container/bridge' }],
     container: { type: 'DOCKER', docker: { image }, portMappings: [{ containerPort: 8080, hostPort: 0 }] },
-    healthChecks: [{ protocol: 'COMMAND', command: { value: check }, intervalSeconds, delaySeconds: intervalSeconds }],
+    healthChecks: [{ protocol: 'COMMAND', command: { value: check } }],
   };
   const service = {
     image,
@@ -76,7 +76,7 @@ function writeDefinitions(folder) {
     cpu_shares: Math.round(app.cpus * 1024),
     mem_limit: `${app.mem}m`,
     ports: ['127.0.0.1::8080'],
-    healthcheck: { test: check, interval: `${intervalSeconds}s`, retries: 300 },
+    healthcheck: { test: check, interval: '1s', retries: 300 },
   };
   mkdirSync(join(folder, 'apps'));
   for (const id of appNames)
@@ -104,7 +104,7 @@ async function measureUp(folder, { isRunning }) {
 }
 
 function runUp(folder, settings) {
-  const config = { runtime: 'docker', engine: 'embedded', samples: false, ...settings };
+  const config = { runtime: 'docker', samples: false, ...settings };
   writeFileSync(join(folder, 'devcluster.yml'), JSON.stringify(config));
   return runDevcluster(folder, 'up');
 }

@@ -42,7 +42,7 @@ async function measure() {
   for (const [i, seconds] of ofPrograms.entries()) {
     const suffix = i === 0 ? '' : ', of the other version';
     report(`run -- true${suffix}`, seconds, 's');
-    report(`run / Compose${suffix}`, median(seconds) / median(ofCompose), '', i === 0 ? 'at most 0.8' : '');
+    report(`run / Compose${suffix}`, median(seconds) / median(ofCompose), '', i === 0 ? 'at most 0.75' : '');
   }
   report('load average', loadavg()[0], '');
 }
@@ -54,7 +54,7 @@ async function timeCompose() {
 }
 
 /**
- * Copies the example, with stand-ins for its published images.
+ * Copies the example, with stand-ins for its published images, and with Marathon's default times in its health check.
  * @returns why that isn't possible on this machine
  */
 async function createProject() {
@@ -67,6 +67,7 @@ async function createProject() {
   editFile('web/Dockerfile', /FROM .*/, `FROM ${baseImage}\nLABEL devcluster.bench=${name}`);
   editFile('web/Dockerfile', 'RUN npm install\n', '');
   editFile('devcluster.yml', '{database: notes}', `{database: notes, version: ${version}}`);
+  editFile('marathon.json', /, "\w+Seconds": \d+/g, '');
   writeFileSync(join(project, 'compose.yaml'), JSON.stringify(describeServices(version)));
   await commitAll(project);
   // Compose builds only a missing image, and would need a plugin for that.
@@ -78,7 +79,7 @@ function editFile(path, from, to) {
   writeFileSync(join(project, path), readFileSync(join(project, path), 'utf8').replace(from, to));
 }
 
-/** Returns a Compose file with the images, checks and intervals of the example and of the catalog's entry. */
+/** Returns a Compose file with the images and checks of the example and of the catalog's entry. */
 function describeServices(version) {
   // Retries take the place of the grace period, since Docker 25 and later check only every 5 s in a `start_period`.
   const checkWith = (command) => ({ test: command, interval: '2s', retries: 60 });

@@ -15,7 +15,7 @@ const runs = Number(process.argv[2] ?? 7);
 const name = `bench-live-${process.pid}`;
 const reloader = 'exec node /node_modules/nodemon/bin/nodemon.js --watch /app/src /app/src/server.js';
 const cases = [
-  { title: 'nodemon', cmd: reloader, action: 'sync', aim: 'at most 0.7' },
+  { title: 'nodemon', cmd: reloader, action: 'sync', aim: 'at most 0.45' },
   { title: 'no reloader', action: 'sync+restart', aim: 'at most 1' },
 ];
 const definition = {
