@@ -1,9 +1,9 @@
 // The commands that take several apps, and those that can't act on a group.
-import { writeFile } from 'node:fs/promises';
+import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { it } from './fixture.ts';
-import { sleepAfter } from './health-checks.ts';
+import { createHealthChecks, sleepAfter } from './health-checks.ts';
 import type { Workspace } from './workspace.ts';
 
 async function deployApps(workspace: Workspace, ...ids: string[]): Promise<void> {
@@ -28,6 +28,21 @@ it('changes the named apps, and none if a name is wrong', async ({ workspace, cl
   expect(await run('start /web /api')).toBe('started: /api\nalready running: /web\n');
   expect(await run('remove /web /shop/cart /shop /api')).toBe('removed: /web\nremoved: /shop/cart\nremoved: /api\n');
   expect(await workspace.run('apps', '--json').json()).toMatchObject([{ id: '/other', tasksRunning: 1 }]);
+});
+
+it('removes apps without data at once', async ({ workspace, cluster: _ }) => {
+  const { folder } = workspace;
+  // Each app only ends by itself after the other has been told to stop too.
+  const createApp = (name: string, other: string) => {
+    const stop = `touch ${name}.stopping; until [ -e ${other}.stopping ]; do sleep 0.05; done; touch ${name}.ended; exit`;
+    const cmd = `cd '${folder}'; trap '${stop}' TERM; touch ${name}.ready; while :; do sleep 0.05; done`;
+    const healthChecks = createHealthChecks(`test -e '${folder}/${name}.ready'`);
+    return { id: `/${name}`, cmd, cpus: 0.1, mem: 32, healthChecks, taskKillGracePeriodSeconds: 30 };
+  };
+  await writeFile(join(folder, 'apps.json'), JSON.stringify([createApp('web', 'api'), createApp('api', 'web')]));
+  await workspace.run('deploy', 'apps.json', '--json').json();
+  expect((await workspace.spawn('remove', '/web', '/api')).stdout).toBe('removed: /web\nremoved: /api\n');
+  expect(await readdir(folder)).toEqual(expect.arrayContaining(['api.ended', 'web.ended']));
 });
 
 it("says that a group is one, and names the group's apps", async ({ workspace, cluster: _ }) => {

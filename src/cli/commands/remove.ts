@@ -1,4 +1,5 @@
 import { isIdInGroup, normalizeId } from '#protocols/marathon/definition/path-id';
+import { settleAll } from '#support/async/promises';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError, withOutcome } from '#support/errors';
 import { forgetListedApp } from '../../features/deploy/listed-apps.ts';
@@ -7,6 +8,7 @@ import { planRemoval } from '../../features/rollout/removal.ts';
 import type { Deployed, DeployOptions } from '../../features/rollout/run-deployment.ts';
 import type { Destination } from '../../features/targets/destination.ts';
 import { announceLosses } from '../../features/trash/notices.ts';
+import { planRemovalBatches } from '../../features/trash/removal-batches.ts';
 import { type RemovalRequest, runRemoval } from '../../features/trash/remove.ts';
 import { openStopRecords } from '../../features/versions/stop-records.ts';
 import { announceCluster } from '../cluster/wrong-cluster.ts';
@@ -31,7 +33,7 @@ export async function run(context: Context<'remove'>): Promise<number> {
   }));
   const whole = { title: `remove ${roots.join(', ')}`, apps: [], change: emptyChange };
   return changeApps(context, destination, whole, roots, (options) =>
-    removeInTurn(context, destination, requests, options),
+    removeAll(context, destination, requests, options),
   );
 }
 
@@ -44,24 +46,31 @@ function toRemovableId(text: string): string {
 }
 
 /** Marathon removes one id with each request, so an error says which of them are already gone. */
-async function removeInTurn(
+async function removeAll(
   context: Context<'remove'>,
   destination: Destination,
   requests: readonly RemovalRequest[],
   options: DeployOptions,
 ): Promise<Deployed[]> {
-  const results: Deployed[] = [];
-  const removedIds: string[] = [];
-  for (const request of requests) {
-    const result = await runRemoval(context, destination, request, options).catch((error: unknown) => {
-      throw removedIds.length > 0 ? withOutcome(error, `Already removed: ${removedIds.join(', ')}`) : error;
-    });
-    results.push(result);
+  const removedIds = new Set<string>();
+  const remove = async (request: RemovalRequest) => {
+    const result = await runRemoval(context, destination, request, options);
     for (const id of request.roots) {
-      removedIds.push(id);
+      removedIds.add(id);
       openStopRecords(context, destination).forgetInstances(id);
       await forgetListedApp(context, destination, id);
     }
+    return result;
+  };
+  // A removal may meet the lock of another deployment, or cancel it, which the next removal has to see.
+  const isInTurn = !destination.cluster || (await destination.marathon.deployments()).length > 0;
+  const results: Deployed[] = [];
+  try {
+    for (const batch of planRemovalBatches(requests, { isInTurn }))
+      results.push(...(await settleAll(batch.map(remove))));
+  } catch (error) {
+    const ids = requests.flatMap(({ roots }) => roots).filter((id) => removedIds.has(id));
+    throw ids.length > 0 ? withOutcome(error, `Already removed: ${ids.join(', ')}`) : error;
   }
   return results;
 }

@@ -81,6 +81,10 @@ export const appTopics = {
       'Remove two apps': 'devcluster remove /web /worker',
       'Remove a group': 'devcluster remove /samples',
     },
+    notes: [
+      'Several apps are removed at once. They go in the given order if they have data, during another deployment, ' +
+        'and on a target.',
+    ],
     page: 'apps/deploying.md',
   },
   intercept: {
