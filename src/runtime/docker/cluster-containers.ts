@@ -5,7 +5,8 @@ import { settleAll } from '#support/async/promises';
 import { retry } from '#support/async/retry';
 import type { Build } from '#support/package/build-info';
 import { compareProgram, type OtherProgram } from '../../compatibility/node-programs.ts';
-import { labels } from '../../components/docker-names.ts';
+import { labels, nodeContainerName, portForwarderName, routerName } from '../../components/docker-names.ts';
+import type { ClusterPlan } from '../../topology/types.ts';
 import { engineMessage, ignoreStatuses, statusOf } from './engine/errors.ts';
 
 type ContainerKind = 'node' | 'holder' | 'service' | 'port-forwarder' | 'router' | 'task';
@@ -42,6 +43,26 @@ export interface ClusterContainer {
 export async function listClusterContainers(docker: Docker, cluster: string): Promise<ClusterContainer[]> {
   const found = await docker.listContainers({ all: true, filters: { label: [`${labels.cluster}=${cluster}`] } });
   return found.map(toClusterContainer);
+}
+
+/**
+ * The containers of a cluster whose names contain one of these names, as those of a node's services contain its own. The
+ * engine takes some milliseconds for each container that it lists, so callers that need no tasks use this.
+ */
+export async function listNamedContainers(
+  docker: Docker,
+  cluster: string,
+  names: readonly string[],
+): Promise<ClusterContainer[]> {
+  const filters = { label: [`${labels.cluster}=${cluster}`], name: [...names] };
+  return (await docker.listContainers({ all: true, filters })).map(toClusterContainer);
+}
+
+/** The containers of the plan's nodes, their services, the port forwarder and the router, by name. */
+export async function listPlannedContainers(docker: Docker, plan: ClusterPlan): Promise<Map<string, ClusterContainer>> {
+  const nodeNames = plan.nodes.map((node) => nodeContainerName(plan.name, node.name));
+  const names = [...nodeNames, portForwarderName(plan.name), routerName(plan.name)];
+  return new Map((await listNamedContainers(docker, plan.name, names)).map((each) => [each.name, each]));
 }
 
 function toClusterContainer(info: ContainerInfo): ClusterContainer {

@@ -3,7 +3,7 @@ import { networkName, nodeContainerName } from '../../components/docker-names.ts
 import type { ClusterPlan, NodePlan, UnitPlan } from '../../topology/types.ts';
 import { listStoppedServices, stoppedOnRequest } from '../stopped-services.ts';
 import type { InspectOptions, UnitState, UnitStatus } from '../types.ts';
-import { type ClusterContainer, listClusterContainers } from './cluster-containers.ts';
+import { type ClusterContainer, listPlannedContainers } from './cluster-containers.ts';
 import { containerName, hasHolder, isHost } from './container-specs.ts';
 import { succeedsInContainer } from './exec.ts';
 import { hasLostHolderNetwork, type InspectedContainer, inspectContainer } from './inspect-container.ts';
@@ -15,7 +15,7 @@ export async function inspectUnits(
   plan: ClusterPlan,
   { servicesOn = plan.nodes }: InspectOptions = {},
 ): Promise<UnitStatus[]> {
-  const containers = new Map((await listClusterContainers(docker, plan.name)).map((each) => [each.name, each]));
+  const containers = await listPlannedContainers(docker, plan);
   const inspections = createInspectionCache(docker);
   return Promise.all(
     plan.nodes.flatMap((node) =>

@@ -2,7 +2,7 @@ import type Docker from 'dockerode';
 import { labels, networkName, portForwarderName, routerName, volumeName } from '../../components/docker-names.ts';
 import type { ClusterPlan } from '../../topology/types.ts';
 import type { MissingParts } from '../types.ts';
-import { listClusterContainers } from './cluster-containers.ts';
+import { listPlannedContainers } from './cluster-containers.ts';
 import { containerName } from './container-specs.ts';
 
 /**
@@ -12,23 +12,22 @@ import { containerName } from './container-specs.ts';
 export async function findMissingParts(docker: Docker, plan: ClusterPlan): Promise<MissingParts> {
   const filters = { label: [`${labels.cluster}=${plan.name}`] };
   const [containers, networks, { Volumes }] = await Promise.all([
-    listClusterContainers(docker, plan.name),
+    listPlannedContainers(docker, plan),
     docker.listNetworks({ filters }),
     docker.listVolumes({ filters }),
   ]);
-  const containerNames = new Set(containers.map(({ name }) => name));
   const volumeNames = new Set(Volumes?.map(({ Name }) => Name));
   const incompleteNodes = plan.nodes.filter(({ units }) =>
-    units.some((unit) => !containerNames.has(containerName(plan, unit))),
+    units.some((unit) => !containers.has(containerName(plan, unit))),
   );
   const forwarder = portForwarderName(plan.name);
   return {
     parts: [
       ...(networks.some(({ Name }) => Name === networkName(plan.name)) ? [] : ['its network']),
-      ...(plan.portForwarder && !(containerNames.has(forwarder) && volumeNames.has(forwarder))
+      ...(plan.portForwarder && !(containers.has(forwarder) && volumeNames.has(forwarder))
         ? ['its port forwarder']
         : []),
-      ...(plan.router && !containerNames.has(routerName(plan.name)) ? ['its router'] : []),
+      ...(plan.router && !containers.has(routerName(plan.name)) ? ['its router'] : []),
       ...(incompleteNodes.length > 0
         ? [`the containers of ${incompleteNodes.map(({ name }) => name).join(', ')}`]
         : []),

@@ -7,7 +7,7 @@ import { labels, nodeContainerName } from '../../components/docker-names.ts';
 import { nodeOf } from '../../topology/services.ts';
 import type { ClusterPlan, UnitPlan } from '../../topology/types.ts';
 import type { UnitEvent } from '../types.ts';
-import { type ClusterContainer, isContainerAlive, listClusterContainers } from './cluster-containers.ts';
+import { type ClusterContainer, isContainerAlive, listPlannedContainers } from './cluster-containers.ts';
 import { containerName, hasHolder, isHost } from './container-specs.ts';
 import { createLineReader } from './engine/log-stream.ts';
 import { createInspectionCache, findUnitState } from './inspect.ts';
@@ -141,7 +141,7 @@ function reportEnd(
 /** Finds out what is running, and what has ended since the last event. */
 async function findChanges(watch: Watch): Promise<void> {
   const { docker, plan, units, runningNames } = watch;
-  const containers = new Map((await listClusterContainers(docker, plan.name)).map((each) => [each.name, each]));
+  const containers = await listPlannedContainers(docker, plan);
   const inspections = createInspectionCache(docker);
   await Promise.all(
     [...units].map(async ([name, unit]) => {

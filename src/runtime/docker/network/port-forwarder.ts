@@ -19,7 +19,12 @@ import { publishedTaskHost } from '../../../topology/task-address.ts';
 import type { ClusterPlan, NodePlan } from '../../../topology/types.ts';
 import type { AccessProblems, PortsStatus } from '../../types.ts';
 import type { Job } from '../ci-jobs/job.ts';
-import { isContainerAlive, listClusterContainers, removeContainer } from '../cluster-containers.ts';
+import {
+  isContainerAlive,
+  listClusterContainers,
+  listNamedContainers,
+  removeContainer,
+} from '../cluster-containers.ts';
 import {
   type ContainerContext,
   type ContainerSpec,
@@ -195,7 +200,7 @@ export async function closeIdlePorts(docker: Docker, plan: ClusterPlan): Promise
 
 export async function inspectPorts(docker: Docker, plan: ClusterPlan): Promise<PortsStatus> {
   const name = portForwarderName(plan.name);
-  const container = (await listClusterContainers(docker, plan.name)).find((each) => each.name === name);
+  const container = (await listNamedContainers(docker, plan.name, [name])).find((each) => each.name === name);
   const state = containerState(container);
   const status = state === 'running' ? (await readForwarderStatus(docker, name))?.status : undefined;
   if (!status) return { name, state, problems: [] };

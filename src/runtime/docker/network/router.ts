@@ -14,7 +14,7 @@ import { fallBackTo } from '#support/ignored-errors';
 import { labels, networkName, routerName } from '../../../components/docker-names.ts';
 import { createIsolationError } from '../../../config/isolation.ts';
 import type { RouterReport } from '../../types.ts';
-import { listClusterContainers, removeContainer } from '../cluster-containers.ts';
+import { listNamedContainers, removeContainer } from '../cluster-containers.ts';
 import {
   type ContainerSpec,
   commonHostConfig,
@@ -121,7 +121,7 @@ async function waitForStatus(docker: Docker, name: string, since: number): Promi
 export async function inspectRouter(docker: Docker, router: RouterSpec): Promise<RouterReport> {
   const name = routerName(router.cluster);
   const [containers, allowed] = await Promise.all([
-    listClusterContainers(docker, router.cluster),
+    listNamedContainers(docker, router.cluster, [name]),
     fetchListInForce(docker, router),
   ]);
   return { name, state: containerState(containers.find((each) => each.name === name)), allowed };
