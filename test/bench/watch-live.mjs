@@ -87,6 +87,8 @@ async function measureDevcluster({ env }, cwd, save) {
 
 async function measureCompose(cwd, port, save) {
   const [program, ...prefix] = compose.commandLine;
+  // `watch` builds too, but a failure of that build would only show as a timeout.
+  await compose(cwd, 'build');
   const watch = spawn(program, [...prefix, 'watch'], { cwd, stdio: 'ignore', detached: true });
   try {
     return await measureSaves(new URL(`http://127.0.0.1:${port}`), save);
