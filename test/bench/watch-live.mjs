@@ -15,7 +15,7 @@ const runs = Number(process.argv[2] ?? 7);
 const name = `bench-live-${process.pid}`;
 const reloader = 'exec node /node_modules/nodemon/bin/nodemon.js --watch /app/src /app/src/server.js';
 const cases = [
-  { title: 'nodemon', cmd: reloader, action: 'sync', aim: 'at most 0.7' },
+  { title: 'nodemon', cmd: reloader, action: 'sync', aim: 'at most 0.45' },
   { title: 'no reloader', action: 'sync+restart', aim: 'at most 1' },
 ];
 const definition = {
@@ -87,6 +87,8 @@ async function measureDevcluster({ env }, cwd, save) {
 
 async function measureCompose(cwd, port, save) {
   const [program, ...prefix] = compose.commandLine;
+  // `watch` builds too, but a failure of that build would only show as a timeout.
+  await compose(cwd, 'build');
   const watch = spawn(program, [...prefix, 'watch'], { cwd, stdio: 'ignore', detached: true });
   try {
     return await measureSaves(new URL(`http://127.0.0.1:${port}`), save);
