@@ -2,7 +2,7 @@
 
 import type { RemovalRequest } from './remove.ts';
 
-/** `up` and `stop` run as many deployments at once. */
+/** Marathon refuses more than 100 deployments at a time, and other commands may run some. */
 const maxBatchSize = 32;
 
 /**

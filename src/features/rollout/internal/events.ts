@@ -196,6 +196,11 @@ export function followDeployment(
   // An empty change ends at once, and then waits for apps that an earlier deployment is starting.
   const isSuccessOfOtherDeployment = (event: MarathonEvent) =>
     progress.end && event.eventType === 'deployment_success' && endIn(event, event.id)?.apps.some(isOurs);
+  const reportStep = (event: MarathonEvent) => {
+    if (event.eventType !== 'deployment_step_success' || event.plan.id !== deploymentId) return;
+    const actions = event.currentStep.actions.map((action) => `${action.action} ${action.app ?? action.pod}`);
+    onInstance(`done: ${actions.join(', ')}`, instances.summary());
+  };
   watch.follow((event) => {
     if (event === 'end') {
       progress.broken = true;
@@ -212,12 +217,7 @@ export function followDeployment(
       updates.set();
     }
     if (isSuccessOfOtherDeployment(event)) updates.set();
-    if (event.eventType === 'deployment_step_success' && event.plan.id === deploymentId) {
-      const actionsText = event.currentStep.actions
-        .map((action) => `${action.action} ${action.app ?? action.pod}`)
-        .join(', ');
-      onInstance(`done: ${actionsText}`, instances.summary());
-    }
+    reportStep(event);
     const transition = instances.observe(event);
     if (!transition) return;
     progress.failedTask = failedTaskIn(event) ?? progress.failedTask;

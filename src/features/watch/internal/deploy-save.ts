@@ -150,7 +150,7 @@ function listOwnAttempts({ scheduler: { schedule } }: Watch): Attempt[] {
 }
 
 async function finishSave(save: Save, prepared: PreparedSave, hasNewErrors: boolean): Promise<void> {
-  const { context, watch, report } = save;
+  const { context, watch } = save;
   const { scheduler } = watch;
   while (!context.signal.aborted && listOwnAttempts(watch).some((each) => isUnderWay(scheduler.schedule, each)))
     await watch.nextSchedule.promise;
