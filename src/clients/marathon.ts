@@ -111,7 +111,7 @@ export interface MarathonClient {
   events(signal: AbortSignal, types?: readonly MarathonEventType[]): AsyncIterable<MarathonEvent>;
   /** All apps and pods. The embedded Marathon shows the tasks that it has begun to kill as TASK_KILLING. @internal */
   workloads(): Promise<Workload[]>;
-  /** Kills tasks, forgets their instances, and destroys their volumes. Only `wipeFailedUpgrades` may call this. @internal */
+  /** Kills tasks, forgets their instances, and destroys their volumes. Only keep-healthy-tasks.ts may use this. @internal */
   wipeTasks(ids: readonly string[]): Promise<unknown>;
   /** Kills tasks, and lowers their apps' instances by as many. It cancels the apps' deployments. @internal */
   killAndScale(taskIds: readonly string[]): Promise<DeploymentResult>;

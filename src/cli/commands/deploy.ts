@@ -54,10 +54,12 @@ export async function run(
   const confirmedRemovals = await confirmPlan(context, destination, planned);
   const options = { ...(await readDeployOptions(context, destination)), confirmedRemovals };
   await pushPlannedImages(context, destination, planned);
-  const deployed = await deployPlan(context, destination, planned, { ...options, forcesJobs: context.options.prepare });
+  const preparedIds: string[] = [];
+  const jobOptions = { forcesJobs: context.options.prepare, onPrepared: (id: string) => void preparedIds.push(id) };
+  const deployed = await deployPlan(context, destination, planned, { ...options, ...jobOptions });
   const [appUrls] = await Promise.all([
     fetchAppUrls(destination.cluster?.plan, (id) => ids.includes(id)),
     warnsOfOutdatedApps && warnOfOtherApps(),
   ]);
-  return reportDeployments(context, deployed, { definedIds: ids, appUrls });
+  return reportDeployments(context, deployed, { definedIds: ids, appUrls, preparedIds });
 }

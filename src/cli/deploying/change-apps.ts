@@ -113,6 +113,8 @@ interface ReportOptions {
   /** The ids of all defined apps, so that unchanged ones can be listed after several deployments. */
   definedIds?: readonly string[];
   appUrls?: AppUrls;
+  /** The apps whose jobs of `prepare` have run. */
+  preparedIds?: readonly string[];
 }
 
 /**
@@ -122,7 +124,7 @@ interface ReportOptions {
 export function reportDeployments(
   { output, progress, renderer }: CommandContext,
   results: readonly Deployed[],
-  { removedRoots, definedIds = [], appUrls }: ReportOptions = {},
+  { removedRoots, definedIds = [], appUrls, preparedIds = [] }: ReportOptions = {},
 ): number {
   // A result has no `state` if the command didn't wait for the deployment (--no-wait).
   const deployments = results.map((result) =>
@@ -140,7 +142,12 @@ export function reportDeployments(
   const reported = listsUnchangedApps
     ? results.filter(({ state, apps }) => state === 'failed' || apps.length > 0)
     : results;
-  const outcomes = reported.flatMap((result) => describeResult(result, removedRoots));
+  const hasOnlyPrepared =
+    preparedIds.length > 0 &&
+    results.every((each) => 'state' in each && each.state === 'success' && each.apps.length === 0);
+  const outcomes = hasOnlyPrepared
+    ? [{ text: formatIds('prepared', preparedIds) }]
+    : reported.flatMap((result) => describeResult(result, removedRoots));
   // In a pipe, each line of stdout is an outcome, so the URLs go to stderr.
   const urlTable = appUrls && formatAppUrls(appUrls, renderer.style);
   if (!output.isTerminal && urlTable) progress.note(urlTable);

@@ -1,6 +1,7 @@
 // The steps before each request that keep Marathon from stopping healthy tasks, or that warn where nothing can.
 
-import { listAffectedIds, listTasks } from '#protocols/marathon/workload';
+import type { PodStatus } from '#protocols/marathon/pods';
+import { isPodStatus, listAffectedIds, listTasks, type Workload } from '#protocols/marathon/workload';
 import { type UpgradeEffects, type WipeOptions, wipeFailedUpgrades } from '#protocols/operations/failed-upgrades';
 import { DevclusterError, ifFound } from '#support/errors';
 import type { Progress } from '#support/logging/progress';
@@ -36,6 +37,7 @@ const defaultTimeoutMs = 300_000;
 /** Makes `submitOnce` protect the healthy tasks from each request, and then take the caller's own step before it is sent. */
 export function withHealthyTasksKept(guard: TaskGuard, beforeSend?: BeforeSend): BeforeSend {
   return async (change, before) => {
+    await forgetStoppingPods(guard, change, before);
     await warnOfRiskyChange(guard, change, before.apps);
     recallScheduledIds(guard.destination, before.deployments);
     const queuedIds = await wipeUpgradesOf(guard, await listReplacedUpgrades(guard, change, before));
@@ -59,6 +61,40 @@ export async function prepareCancellation(guard: TaskGuard, deploymentId: string
   await protectVolumesOf(marathon, listAffectedIds(deployment), { signal: guard.signal });
 }
 
+/** A pod's instance that is only stopping would count as a surplus, for which Marathon stops a healthy one. */
+async function forgetStoppingPods(
+  { destination }: TaskGuard,
+  request: ChangeRequest,
+  state: ChangeState,
+): Promise<void> {
+  const { marathon } = destination;
+  if (!forgetsStoppingTasks(destination) || !state.deployments.some(({ affectedPods }) => affectedPods?.length)) return;
+  const { locks } = await findLocks(marathon, request, state);
+  const lockedIds = locks.flatMap(({ affectedPods = [] }) => affectedPods);
+  if (lockedIds.length === 0) return;
+  const pods = (await marathon.workloads()).filter(isPodStatus).filter(({ id }) => lockedIds.includes(id));
+  const taskIds = pods.filter(mayRunBesideItself).flatMap(listStoppingTaskIds);
+  if (taskIds.length > 0) await marathon.wipeTasks(taskIds);
+}
+
+const forgetsStoppingTasks = (destination: TaskGuard['destination']): boolean =>
+  mayStopHealthyTasks(destination) &&
+  destination.cluster !== undefined &&
+  !runsUpstream(destination.cluster.plan, 'marathon');
+
+const listStoppingTaskIds = (workload: Workload): string[] =>
+  listTasks(workload)
+    .filter(({ state }) => state === 'TASK_KILLING')
+    .map(({ id }) => id);
+
+/** Whether a pod has more instances than it should, and neither volumes that outlast them nor a fixed port. */
+function mayRunBesideItself({ spec, instances }: PodStatus): boolean {
+  const hasFixedPort = spec.containers.some(({ endpoints }) => endpoints?.some(({ hostPort }) => hostPort));
+  const hasData = spec.volumes?.some((volume) => 'persistent' in volume || 'host' in volume);
+  const holdsData = instances.some(({ localVolumes }) => localVolumes?.length);
+  return instances.length > spec.scaling.instances && !hasFixedPort && !hasData && !holdsData;
+}
+
 /** Lists the apps of the deployments that the request cancels. Those that it leaves as they are lose their lock too. */
 async function listReplacedUpgrades(
   { destination }: TaskGuard,
@@ -78,16 +114,14 @@ async function wipeUpgradesOf(
   options: Pick<WipeOptions, 'isCancellation'> = {},
 ): Promise<string[]> {
   const { destination, progress, signal, deadline = performance.now() + defaultTimeoutMs } = guard;
-  const { marathon, cluster, scheduledIds } = destination;
-  const listStoppingTasks = async (id: string) => {
-    const tasks = (await marathon.workloads()).filter((each) => each.id === id).flatMap(listTasks);
-    return tasks.filter(({ state }) => state === 'TASK_KILLING').map((task) => task.id);
-  };
+  const { marathon, scheduledIds } = destination;
+  const listStoppingTasks = async (id: string) =>
+    (await marathon.workloads()).filter((each) => each.id === id).flatMap(listStoppingTaskIds);
   const effects: UpgradeEffects = {
     ...marathon,
     findApp: (id) => ifFound(marathon.app(id)),
     findVersion: (id, version) => ifFound(marathon.version(id, version)),
-    listStoppingTasks: cluster && !runsUpstream(cluster.plan, 'marathon') ? listStoppingTasks : undefined,
+    listStoppingTasks: forgetsStoppingTasks(destination) ? listStoppingTasks : undefined,
   };
   const limits = { ...options, deadline, signal, scheduledIds, isUnanswered: isUnreachable };
   const { wipedIds, queuedIds } = await wipeFailedUpgrades(effects, ids, limits);

@@ -108,7 +108,7 @@ export function drawProject(folder: string, seed: number, sources: readonly Sour
     'devcluster.yml': {
       ...clusterSettings,
       apps: project.files,
-      ...(job && { prepare: [{ app: '/web', run: job }] }),
+      ...(job && { prepare: [{ app: '/web', run: job, onSave: true }] }),
     },
   };
   for (const [file, content] of Object.entries(contents)) writeFile(project, file, content);

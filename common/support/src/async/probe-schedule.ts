@@ -19,6 +19,8 @@ export interface PlannedProbe {
   readonly regularAt: number;
   /** The pause before the next extra probe that is planned after this one. */
   readonly extraPauseMs: number;
+  /** When the check's first probe was planned. */
+  readonly since: number;
 }
 
 /** @param delayMs the time until the first regular probe */
@@ -28,18 +30,28 @@ export function planFirstProbe(
   allowsExtra: boolean,
   extraPauseMs: number = firstPauseMs,
 ): PlannedProbe {
-  return planProbe(now, now + delayMs, allowsExtra, Math.max(firstPauseMs, extraPauseMs));
+  return { ...planProbe(now, now + delayMs, allowsExtra, Math.max(firstPauseMs, extraPauseMs)), since: now };
 }
 
 /**
- * Plans the probe that follows `last`, which has just ended. Probes never overlap, so a slow extra probe postpones a
- * regular one. Aborting it instead would kill a check's command before its timeout.
+ * Plans the probe that follows `last`, which has just ended. Probes never overlap, so an extra probe that runs a slow
+ * command postpones a regular one. Aborting it instead would kill that command before its timeout.
  */
 export function planNextProbe(last: PlannedProbe, now: number, intervalMs: number, allowsExtra: boolean): PlannedProbe {
-  return planProbe(now, last.isExtra ? last.regularAt : now + intervalMs, allowsExtra, last.extraPauseMs);
+  const regularAt = last.isExtra ? last.regularAt : now + intervalMs;
+  return { ...planProbe(now, regularAt, allowsExtra, last.extraPauseMs), since: last.since };
 }
 
-function planProbe(now: number, regularAt: number, allowsExtra: boolean, pauseMs: number): PlannedProbe {
+/**
+ * Returns the timeout of a probe over the network. A starting server may accept a request and never respond, so an extra
+ * probe only waits as long as the check has run so far, and never beyond the next regular one.
+ */
+export function chooseProbeTimeout({ at, isExtra, regularAt, since }: PlannedProbe, timeoutMs: number): number {
+  if (!isExtra) return timeoutMs;
+  return Math.ceil(Math.min(timeoutMs, Math.max(longestExtraPauseMs, at - since), regularAt - at));
+}
+
+function planProbe(now: number, regularAt: number, allowsExtra: boolean, pauseMs: number): Omit<PlannedProbe, 'since'> {
   if (!allowsExtra || now + pauseMs >= regularAt)
     return { at: Math.max(now, regularAt), isExtra: false, regularAt, extraPauseMs: pauseMs };
   const extraPauseMs = Math.min(pauseMs * pauseGrowth, longestExtraPauseMs);

@@ -4,7 +4,7 @@
  */
 
 import type { AppHealthCheck, Health, Timestamp } from '#protocols/marathon/types';
-import { longestExtraPauseMs, planFirstProbe, planNextProbe } from '#support/async/probe-schedule';
+import { chooseProbeTimeout, longestExtraPauseMs, planFirstProbe, planNextProbe } from '#support/async/probe-schedule';
 import { type Instance, isUnreachable, launchIdOf } from '../model/instance.ts';
 import { healthTarget, isMarathonCheck, probeUrl } from '../model/probe-target.ts';
 import { isPod } from '../model/run-spec.ts';
@@ -106,7 +106,7 @@ export function runHealthCheck(marathon: MarathonState, task: HealthCheckTask): 
   const httpScheme = check.protocol === 'HTTPS' ? 'https' : 'http';
   marathon.effects.probe({
     url: check.protocol === 'TCP' ? probeUrl('tcp', target) : probeUrl(httpScheme, target, check.path),
-    timeoutMs: check.timeoutSeconds * 1000,
+    timeoutMs: chooseProbeTimeout(task.probe, check.timeoutSeconds * 1000),
     bodyBytes: 0,
     for: task,
   });

@@ -1,7 +1,7 @@
 /** Runs readiness checks. An app's new instances are probed only while a deployment waits for them. */
 
 import type { PathId, ReadinessCheckResult } from '#protocols/marathon/types';
-import { planFirstProbe, planNextProbe } from '#support/async/probe-schedule';
+import { chooseProbeTimeout, planFirstProbe, planNextProbe } from '#support/async/probe-schedule';
 import type { Instance } from '../model/instance.ts';
 import { probeUrl, readinessTarget } from '../model/probe-target.ts';
 import { isPod, type RunSpec } from '../model/run-spec.ts';
@@ -62,7 +62,7 @@ export function runReadinessCheck(marathon: MarathonState, task: ReadinessCheckT
   if (!target || isStale(marathon, task)) return;
   marathon.effects.probe({
     url: probeUrl(check.protocol === 'HTTPS' ? 'https' : 'http', target, check.path),
-    timeoutMs: check.timeoutSeconds * 1000,
+    timeoutMs: chooseProbeTimeout(task.probe, check.timeoutSeconds * 1000),
     bodyBytes: check.preserveLastResponse ? maxPreservedBodyBytes : 0,
     for: task,
   });

@@ -18,7 +18,7 @@ import type { SaveBatch } from './member-plans.ts';
 import { isClusterRemoved } from './outages.ts';
 import { planSave } from './plan-save.ts';
 import { addSave } from './rollout-reports.ts';
-import { type Attempt, listAttempts } from './schedule.ts';
+import { type Attempt, isComplete, listAttempts } from './schedule.ts';
 import { isUnderWay } from './turns.ts';
 import type { Watch } from './watch-state.ts';
 
@@ -114,8 +114,8 @@ function startRollouts(save: Save, { planned, plan, options }: PreparedSave): bo
   const { schedule } = watch.scheduler;
   const hasErrors = schedule.errors.printed.save === schedule.save;
   if (watch.front.forcesJobs) watch.forcedJobs ??= selectForcedJobs(context, planned);
+  requestJobs(save, planned, plan);
   watch.latest = { planned, options };
-  requestJobs(save, planned);
   report.onPlanned(planned.changes);
   addSave(watch.reporter, schedule, {
     number: schedule.save,
@@ -128,18 +128,22 @@ function startRollouts(save: Save, { planned, plan, options }: PreparedSave): bo
 }
 
 /** Passes the user's wish for the jobs on to their apps, unless a later save may have brought a half-written migration. */
-function requestJobs({ watch, decision, report }: Save, { local }: PlannedDeployment): void {
+function requestJobs({ watch, decision, report }: Save, { local }: PlannedDeployment, { errors }: SavePlan): void {
   const { requestedIds } = watch.jobs;
-  const skipped = (local?.prepare ?? []).filter(({ app, onSave }) => !onSave && watch.appFiles.has(toAbsoluteId(app)));
-  watch.front.reportSkippedJobs(skipped);
+  const skipped = (local?.prepare ?? []).filter(({ onSave }) => !onSave);
+  watch.front.reportSkippedJobs(skipped.filter(({ app }) => watch.appFiles.has(toAbsoluteId(app))));
   if (decision.requestsJobs) {
     watch.wantsJobs = false;
     watch.hasRunJobs = false;
     for (const { app } of local?.prepare ?? []) requestedIds.add(toAbsoluteId(app));
   }
   if (!watch.hasSaveSinceRequest) return;
+  // While a file is broken, any app may be in it. Otherwise the command wasn't given the definitions of an unknown one.
+  const isLeftOut = (id: string) => !watch.appFiles.has(id) && errors.files.size === 0;
+  // The folder of an app that couldn't be planned may not have been watched.
+  const mayHaveMissedSaves = !watch.latest || !isComplete(watch.scheduler.schedule);
   for (const id of skipped.map(({ app }) => toAbsoluteId(app)))
-    if (mayBringMigration(decision, id) && requestedIds.delete(id)) {
+    if ((mayHaveMissedSaves || mayBringMigration(decision, id)) && requestedIds.delete(id) && !isLeftOut(id)) {
       const text = adaptCommands`\`prepare\` of ${id} hasn't migrated, since files were saved before it could. Press p, or run \`devcluster deploy\`.`;
       report.onDecided({ level: 'warn', text });
     }

@@ -1,7 +1,7 @@
 /** Schedules a task's health check. probe.ts runs single probes, and health.ts evaluates them. */
 
 import type { HealthCheck } from '#protocols/mesos/types';
-import { planFirstProbe, planNextProbe } from '#support/async/probe-schedule';
+import { chooseProbeTimeout, planFirstProbe, planNextProbe } from '#support/async/probe-schedule';
 import { messageOf, systemCode } from '#support/errors';
 import { createFailureLogger, describeProbeFailure } from './check-failures.ts';
 import { type CheckContext, type RunningCheck, repeatWithPauses } from './checks.ts';
@@ -36,8 +36,9 @@ export function startHealthCheck(
   let failure: string | undefined;
   /** Resolves with undefined if the node's own network is at fault, since that says nothing about the task. */
   const probe = async (signal: AbortSignal, notesOutput: boolean): Promise<boolean | undefined> => {
+    const timeoutMs = target.kind === 'command' ? settings.timeoutMs : chooseProbeTimeout(planned, settings.timeoutMs);
     try {
-      failure = describeProbeFailure(await prober.probe(target, settings.timeoutMs, signal));
+      failure = describeProbeFailure(await prober.probe(target, timeoutMs, signal));
     } catch (error) {
       if (systemCode(error) === networkUnreachableCode) return undefined;
       failure = `failed: ${messageOf(error)}`;
@@ -72,7 +73,9 @@ export function startHealthCheck(
     if (planned.isExtra) return applyVerdict(evaluateExtraProbe(health, success));
     // This process was blocked or the host machine was suspended, so the task isn't to blame.
     if (!success && clock.monotonic() - startedAt > settings.timeoutMs + lateProbeMs) return;
-    applyVerdict(evaluateRegularProbe(health, success, clock.monotonic(), settings.maxFailures));
+    // A probe that an extra one has postponed is judged as if it had come in time, perhaps within the grace period.
+    const endedAt = clock.monotonic() - (planned.at - planned.regularAt);
+    applyVerdict(evaluateRegularProbe(health, success, endedAt, settings.maxFailures));
   });
 }
 
