@@ -286,6 +286,9 @@ describe('prepare', () => {
       expect(await readLog()).toMatch(/migrate2 compile3 compile3 migrate3$/);
       terminal.type('\u0003');
       expect(await terminal.ended).toBe(130);
+      const forced = openTerminal([process.execPath, bin, 'deploy', '--prepare'], options);
+      await forced.sees(`prepared: ${id}`);
+      expect(await forced.ended).toBe(0);
     },
   );
 
@@ -315,13 +318,12 @@ describe('prepare', () => {
     expect(await readLog()).toBe('');
   });
 
-  it('is named by an `up` or a `deploy` that has done nothing else', async () => {
+  it('is named by an `up` that has done nothing else', async () => {
     const { id, write, run } = createProject();
     write('devcluster.yml', { ...settings, apps: ['marathon.json'] });
     await run('up', '--json').json();
     write('devcluster.yml', { ...settings, apps: ['marathon.json'], prepare: [{ app: id, run: 'true' }] });
     expect((await run('up')).stdout).toContain(`is ready; \`prepare\` of ${id} has run`);
-    expect((await run('deploy', '--prepare')).stdout).toBe(`prepared: ${id}\n`);
   });
 
   it('makes a newer save and another command wait', async () => {

@@ -84,6 +84,8 @@ export const runBlocks = {
 /** The blocks that can't run by themselves as written, and why. */
 export const notRun: readonly (readonly [page: Page, text: string, reason: string])[] = [
   [testing, 'data: true', 'is a fragment; test/integration/fixture-library.test.ts makes the same calls'],
+  [testing, 'run --app', 'needs pytest; test/integration/selected-apps-in-tests.test.ts runs the option'],
+  [testing, 'onlyApps', 'is a fragment; test/integration/selected-apps-in-tests.test.ts makes the same call'],
   [testing, 'globalSetup', 'is a fragment of examples/vitest, which runs'],
   [generate, 'generate compose', "names its cluster 'demo'; test/docker/compose.test.ts runs a generated file"],
   [ci, 'docker build', 'pulls its base image; test/docker/fixture.test.ts builds on a local one'],

@@ -142,7 +142,9 @@ export function reportDeployments(
   const reported = listsUnchangedApps
     ? results.filter(({ state, apps }) => state === 'failed' || apps.length > 0)
     : results;
+  // Programs read the lines of a pipe, which stay `deployed:` and `unchanged:`.
   const hasOnlyPrepared =
+    output.isTerminal &&
     preparedIds.length > 0 &&
     results.every((each) => 'state' in each && each.state === 'success' && each.apps.length === 0);
   const outcomes = hasOnlyPrepared

@@ -10,7 +10,7 @@ import { uniqueBy } from '#support/values/group-by';
 import { allApps } from '../../definitions/definition.ts';
 import type { PlannedChange } from '../../deploy/types.ts';
 import { isFailedDeployment } from '../../rollout/deployment-error.ts';
-import { isSavedFor, listDecidedIds, listTouchedIds, type SaveDecision } from './decide-save.ts';
+import { isSavedFor, listDecidedIds, listTouchedIds, mayBringMigration, type SaveDecision } from './decide-save.ts';
 import type { MemberPlan } from './member-plans.ts';
 import {
   type Attempt,
@@ -149,6 +149,9 @@ function chooseAfterUnfinished(previous: Attempt, { next, isNew, isRequested }: 
   if (isRetried || (isBystander(previous) && saved.owners.flat().includes(plan.id)))
     return { ...createRetry(previous, plan), save, origin };
   if (mayChangeJobs || hasOtherRemovals(previous, plan)) return next;
+  // Its rollout may be waiting to migrate, which this save has withdrawn. The save doesn't wait for the new one.
+  const isPreparing = plan.jobs.length > 0 && previous.phase === 'running' && !previous.sent;
+  if (isPreparing && mayBringMigration(saved)) return { ...next, save: previous.save };
   // A source that isn't watched may have changed since the app was sent, which a later save has to notice.
   const { inputs } = previous.sent ? previous.plan : plan;
   return { ...previous, plan: { ...plan, inputs }, ...(isRequested && previous.phase === 'running' && { save }) };

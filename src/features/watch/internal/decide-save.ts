@@ -219,8 +219,8 @@ export function isSavedFor({ owners }: SaveDecision, id: string, changedIds: Rea
   return owners.some((ids) => ids.includes(id) && ids.every((other) => other === id || !changedIds.has(other)));
 }
 
-/** Whether the app's jobs may see a saved file. A definition, the settings and a live folder hold no migration. */
-export function mayBringMigration({ apps, hasUnownedFile }: SaveDecision, id: string): boolean {
+/** A job may see the files of any app. Only a definition, the settings and a live folder hold no migration. */
+export function mayBringMigration({ apps, hasUnownedFile }: SaveDecision): boolean {
   const isCode = (role: FileRole) => role === 'source' || role === 'buildInput' || role === 'buildFile';
-  return hasUnownedFile || apps.get(id)?.verdicts.some(isCode) === true;
+  return hasUnownedFile || apps.values().some(({ verdicts }) => verdicts.some(isCode));
 }

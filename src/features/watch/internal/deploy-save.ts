@@ -137,13 +137,13 @@ function requestJobs({ watch, decision, report }: Save, { local }: PlannedDeploy
     watch.hasRunJobs = false;
     for (const { app } of local?.prepare ?? []) requestedIds.add(toAbsoluteId(app));
   }
-  if (!watch.hasSaveSinceRequest) return;
-  // While a file is broken, any app may be in it. Otherwise the command wasn't given the definitions of an unknown one.
-  const isLeftOut = (id: string) => !watch.appFiles.has(id) && errors.files.size === 0;
   // The folder of an app that couldn't be planned may not have been watched.
   const mayHaveMissedSaves = !watch.latest || !isComplete(watch.scheduler.schedule);
+  if (!watch.hasSaveSinceRequest || !(mayHaveMissedSaves || mayBringMigration(decision))) return;
+  // While a file is broken, any app may be in it. Otherwise the command wasn't given the definitions of an unknown one.
+  const isLeftOut = (id: string) => !watch.appFiles.has(id) && errors.files.size === 0;
   for (const id of skipped.map(({ app }) => toAbsoluteId(app)))
-    if ((mayHaveMissedSaves || mayBringMigration(decision, id)) && requestedIds.delete(id) && !isLeftOut(id)) {
+    if (requestedIds.delete(id) && !isLeftOut(id)) {
       const text = adaptCommands`\`prepare\` of ${id} hasn't migrated, since files were saved before it could. Press p, or run \`devcluster deploy\`.`;
       report.onDecided({ level: 'warn', text });
     }

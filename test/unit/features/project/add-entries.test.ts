@@ -1,17 +1,11 @@
 import { setImmediate } from 'node:timers/promises';
-import { expect, it, vi } from 'vitest';
+import { expect, it } from 'vitest';
 import { catalogLabels } from '../../../../src/features/catalog/installed.ts';
 import type { PreparedEntry } from '../../../../src/features/catalog/prepare.ts';
 import type { OperationContext } from '../../../../src/features/context.ts';
-import { addEntry } from '../../../../src/features/deploy/add-entry.ts';
-import type { PlannedDeployment } from '../../../../src/features/deploy/types.ts';
-import { deployProject } from '../../../../src/features/project/deploy-project.ts';
-import type { Project } from '../../../../src/features/project/project.ts';
+import type { addEntry } from '../../../../src/features/deploy/add-entry.ts';
+import { addEntries } from '../../../../src/features/project/add-entries.ts';
 import type { Destination } from '../../../../src/features/targets/destination.ts';
-
-vi.mock('../../../../src/features/deploy/add-entry.ts', () => ({ addEntry: vi.fn(), entryTimeoutSeconds: 600 }));
-vi.mock('../../../../src/features/deploy/deploy.ts', () => ({ deployDefinitions: async () => [] }));
-vi.mock('../../../../src/features/jobs/foreign-entry-warning.ts', () => ({ warnOfForeignEntries: async () => {} }));
 
 interface Setup {
   runtime?: 'docker' | 'process';
@@ -20,24 +14,24 @@ interface Setup {
   parallel?: boolean;
 }
 
-/** Starts to deploy a project. The test ends the preparation of each entry, after which the entry is changed. */
+/** Starts to add a project's entries. The test ends the preparation of each entry, after which the entry is changed. */
 function startDeployment({ runtime = 'docker', catalog = ['postgres', 'redis'], installed = [], parallel }: Setup) {
   const preparations = new Map<string, PromiseWithResolvers<void>>();
   const changed: string[] = [];
-  vi.mocked(addEntry).mockImplementation(async (_context, _destination, entry, { confirm }) => {
+  const addOne: typeof addEntry = async (_context, _destination, entry, { confirm }) => {
     await preparations.getOrInsert(entry, Promise.withResolvers()).promise;
     await confirm?.({} as PreparedEntry);
     changed.push(entry);
     return { id: entry, deployed: { deploymentId: entry, version: '' } };
-  });
+  };
   const apps = installed.map((name) => ({ id: `/catalog/${name}`, labels: { [catalogLabels.entry]: name } }));
   const plan = { name: 'demo', domain: 'mesos', runtime, nodes: [], endpoints: { marathon: [] } };
-  const result = deployProject(
+  const result = addEntries(
     { cwd: '/project', env: {} } as OperationContext,
     { cluster: { plan }, marathon: { apps: async () => apps } } as unknown as Destination,
-    { settings: { catalog, parallel } } as unknown as Project,
-    {} as PlannedDeployment,
-    { timeoutSeconds: 60 },
+    catalog,
+    { timeoutSeconds: 60, isParallel: parallel !== false },
+    addOne,
   );
   return { preparations, changed, result };
 }
