@@ -272,7 +272,7 @@ describe('prepare', () => {
       const options = { cwd: join(parent, 'project'), env: workspace.environment, columns: 200 };
       const terminal = openTerminal([process.execPath, bin, 'deploy', '--watch'], options);
       onTestFinished(terminal.kill);
-      await terminal.sees(/Saves skip `echo migrate.*press p.*onSave: true/);
+      await terminal.sees(/Saves skip `echo migrate.*press p[^]*onSave:\s+true/);
       await terminal.sees(`deploy ${id} in`);
       save({ V: '2' });
       await terminal.sees('saved: marathon.json');
