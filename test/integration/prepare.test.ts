@@ -272,7 +272,7 @@ describe('prepare', () => {
       const options = { cwd: join(parent, 'project'), env: workspace.environment, columns: 200 };
       const terminal = openTerminal([process.execPath, bin, 'deploy', '--watch'], options);
       onTestFinished(terminal.kill);
-      await terminal.sees(/Saves skip `echo migrate.*press p[^]*onSave:\s+true/);
+      await terminal.sees(/Saves skip `echo migrate.*press p.*onSave:\s+true/s);
       await terminal.sees(`deploy ${id} in`);
       save({ V: '2' });
       await terminal.sees('saved: marathon.json');
@@ -316,6 +316,41 @@ describe('prepare', () => {
     writeFileSync(join(parent, 'project/mended'), '');
     await watch.waitForOutput(new RegExp(`${id} hasn't migrated[^]*✔ deploy ${id}`));
     expect(await readLog()).toBe('');
+  });
+
+  it("doesn't migrate after a file was saved during an earlier item", async () => {
+    const { id, parent, write, save, spawn, readLog, waitForLog } = createProject();
+    const prepare = [
+      { app: id, run: `echo compile >>../log; ${untilReleased}`, onSave: true },
+      { app: id, run: 'echo migrated >>../log' },
+    ];
+    save({ CODE: '{{folder}}' });
+    write('devcluster.yml', { prepare });
+    const watch = spawn('deploy', '--watch');
+    onTestFinished(async () => void (watch.child.kill('SIGINT') && (await watch.ended)));
+    await waitForLog('compile');
+    writeFileSync(join(parent, 'project/empty.sql'), '');
+    await watch.waitForOutput(`${id} hasn't migrated`);
+    writeFileSync(join(parent, 'released'), '');
+    await watch.waitForOutput(`✔ deploy ${id}`);
+    expect(await readLog()).not.toContain('migrated');
+  });
+
+  it("keeps its app back if it fails after a save of another app's code", async () => {
+    const { id, parent, write, spawn, waitForLog, readVersion } = createProject(`${untilReleased}; exit 1`);
+    const [other, code] = [`${id}-other`, join(parent, 'project/other/main.sh')];
+    mkdirSync(join(parent, 'project/other'));
+    writeFileSync(code, 'sleep 600');
+    write('other.json', defineApp(other, { cmd: 'sh {{folder}}/other/main.sh' }));
+    const watch = spawn('deploy', 'other.json', 'marathon.json', '--watch');
+    onTestFinished(async () => void (watch.child.kill('SIGINT') && (await watch.ended)));
+    await waitForLog('1');
+    await watch.waitForOutput(`✔ deploy ${other}`);
+    writeFileSync(code, 'sleep 601');
+    await watch.waitForOutput(new RegExp(`saved: other/main.sh[^]*✔ \\w+ ${other}`));
+    writeFileSync(join(parent, 'released'), '');
+    await watch.waitForOutput(`Preparing ${id} failed`);
+    expect(await readVersion()).toBeUndefined();
   });
 
   it('is named by an `up` that has done nothing else', async () => {

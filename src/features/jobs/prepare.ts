@@ -173,7 +173,11 @@ async function runJobs(run: PrepareRun, step: StepHandle): Promise<void> {
   await record.recordStart();
   let lastLine: string | undefined;
   for (const [i, job] of jobs.entries()) {
-    if (!items[i]!.onSave) settleRequest(run, 'begun');
+    if (i === items.findIndex(({ onSave }) => !onSave)) {
+      // A save during the earlier items may have brought a half-written migration.
+      context.signal.throwIfAborted();
+      settleRequest(run, 'begun');
+    }
     const texts = {
       title: [commands[i]].flat().join(' '),
       nextRun: describeNextRun(items[i]!, jobWatch !== undefined),

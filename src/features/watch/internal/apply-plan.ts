@@ -10,7 +10,7 @@ import { uniqueBy } from '#support/values/group-by';
 import { allApps } from '../../definitions/definition.ts';
 import type { PlannedChange } from '../../deploy/types.ts';
 import { isFailedDeployment } from '../../rollout/deployment-error.ts';
-import { isSavedFor, listDecidedIds, listTouchedIds, mayBringMigration, type SaveDecision } from './decide-save.ts';
+import { isSavedFor, listDecidedIds, listTouchedIds, type SaveDecision } from './decide-save.ts';
 import type { MemberPlan } from './member-plans.ts';
 import {
   type Attempt,
@@ -28,6 +28,8 @@ export interface SavePlan extends Pick<Schedule, 'unknownIds'> {
   plans: readonly MemberPlan[];
   errors: Pick<PlanErrors, 'files' | 'apps'>;
   saved: SaveDecision;
+  /** The apps whose migration hadn't begun yet, and mustn't run after this save. */
+  withdrawnIds?: readonly string[];
 }
 
 /** Gives up the attempts that a save evidently outdates, and forgets the failed builds that it may have fixed. */
@@ -82,10 +84,10 @@ function listChangedIds(schedule: Schedule, { plans, errors }: SavePlan): Set<st
 
 /** Gives each app that the save concerns a new attempt. An app that couldn't be planned keeps the one that it has. */
 export function applyPlan(schedule: Schedule, savePlan: SavePlan): Schedule {
-  const { plans, errors, unknownIds, saved } = savePlan;
+  const { plans, errors, unknownIds } = savePlan;
   const changedIds = listChangedIds(schedule, savePlan);
   const kept = [...schedule.attempts].filter(([key]) => errors.apps.has(key));
-  const planned = plans.map((plan) => [plan.key, chooseAttempt(schedule, plan, saved, changedIds)] as const);
+  const planned = plans.map((plan) => [plan.key, chooseAttempt(schedule, plan, savePlan, changedIds)] as const);
   const next: Schedule = {
     ...schedule,
     attempts: new Map([...kept, ...planned]),
@@ -106,12 +108,14 @@ interface Concern {
   isNew: boolean;
   /** Whether the user has saved for its sake, even if nothing has changed. */
   isRequested: boolean;
+  /** Whether the save has withdrawn its migration. */
+  isWithdrawn: boolean;
 }
 
 function chooseAttempt(
   schedule: Schedule,
   plan: MemberPlan,
-  saved: SaveDecision,
+  { saved, withdrawnIds = [] }: SavePlan,
   changedIds: ReadonlySet<string>,
 ): Attempt {
   const previous = schedule.attempts.get(plan.key);
@@ -123,7 +127,8 @@ function chooseAttempt(
   // The first save reports the unchanged apps too, so that the user and scripts see when all of them run.
   if (!previous) return hasChanges(plan) || plan.kind === 'group' ? next : { ...next, goal: 'confirm' };
   const isNew = isOutdated || previous.phase === 'outdated' || plan.fingerprint !== previous.plan.fingerprint;
-  const concern = { next, isNew, isRequested: isRetryRequested(plan, saved, changedIds) };
+  const isWithdrawn = withdrawnIds.includes(plan.id);
+  const concern = { next, isNew, isWithdrawn, isRequested: isRetryRequested(plan, saved, changedIds) };
   if (!wasDeployedBeforePlan(schedule, previous)) return chooseAfterUnfinished(previous, concern, saved);
   if (saved.isOnlyLive && !hasChanges(plan)) return { ...previous, plan, sent: undefined };
   const isForAllApps = saved.owners.length === 0 && changedIds.size === 0 && !saved.requestsJobs;
@@ -139,7 +144,8 @@ function chooseAfterSuccess(previous: Attempt, { next, isNew, isRequested }: Con
   return { ...next, goal: 'jobs', save: previous.phase === 'running' ? previous.save : next.save };
 }
 
-function chooseAfterUnfinished(previous: Attempt, { next, isNew, isRequested }: Concern, saved: SaveDecision): Attempt {
+function chooseAfterUnfinished(previous: Attempt, concern: Concern, saved: SaveDecision): Attempt {
+  const { next, isNew, isRequested, isWithdrawn } = concern;
   const { plan, save } = next;
   const knownError = !isRequested && previous.phase === 'failed' ? previous.error : undefined;
   const origin = { ...next.origin, knownError };
@@ -149,9 +155,8 @@ function chooseAfterUnfinished(previous: Attempt, { next, isNew, isRequested }: 
   if (isRetried || (isBystander(previous) && saved.owners.flat().includes(plan.id)))
     return { ...createRetry(previous, plan), save, origin };
   if (mayChangeJobs || hasOtherRemovals(previous, plan)) return next;
-  // Its rollout may be waiting to migrate, which this save has withdrawn. The save doesn't wait for the new one.
-  const isPreparing = plan.jobs.length > 0 && previous.phase === 'running' && !previous.sent;
-  if (isPreparing && mayBringMigration(saved)) return { ...next, save: previous.save };
+  // Its rollout is waiting to migrate, so a new one replaces it. The save doesn't wait for that one.
+  if (isWithdrawn && previous.phase === 'running' && !previous.sent) return { ...next, save: previous.save };
   // A source that isn't watched may have changed since the app was sent, which a later save has to notice.
   const { inputs } = previous.sent ? previous.plan : plan;
   return { ...previous, plan: { ...plan, inputs }, ...(isRequested && previous.phase === 'running' && { save }) };

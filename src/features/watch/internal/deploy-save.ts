@@ -114,7 +114,7 @@ function startRollouts(save: Save, { planned, plan, options }: PreparedSave): bo
   const { schedule } = watch.scheduler;
   const hasErrors = schedule.errors.printed.save === schedule.save;
   if (watch.front.forcesJobs) watch.forcedJobs ??= selectForcedJobs(context, planned);
-  requestJobs(save, planned, plan);
+  const withdrawnIds = requestJobs(save, planned, plan);
   watch.latest = { planned, options };
   report.onPlanned(planned.changes);
   addSave(watch.reporter, schedule, {
@@ -123,12 +123,15 @@ function startRollouts(save: Save, { planned, plan, options }: PreparedSave): bo
     hasErrors,
     confirmUnchanged: (batches) => confirmUnchanged(save, options, batches),
   });
-  watch.scheduler.dispatch({ kind: 'planned', plan });
+  watch.scheduler.dispatch({ kind: 'planned', plan: { ...plan, withdrawnIds } });
   return hasErrors;
 }
 
-/** Passes the user's wish for the jobs on to their apps, unless a later save may have brought a half-written migration. */
-function requestJobs({ watch, decision, report }: Save, { local }: PlannedDeployment, { errors }: SavePlan): void {
+/**
+ * Passes the user's wish for the jobs on to their apps, unless a later save may have brought a half-written migration.
+ * @returns the apps for which the wish is withdrawn
+ */
+function requestJobs({ watch, decision, report }: Save, { local }: PlannedDeployment, { errors }: SavePlan): string[] {
   const { requestedIds } = watch.jobs;
   const skipped = (local?.prepare ?? []).filter(({ onSave }) => !onSave);
   watch.front.reportSkippedJobs(skipped.filter(({ app }) => watch.appFiles.has(toAbsoluteId(app))));
@@ -139,14 +142,15 @@ function requestJobs({ watch, decision, report }: Save, { local }: PlannedDeploy
   }
   // The folder of an app that couldn't be planned may not have been watched.
   const mayHaveMissedSaves = !watch.latest || !isComplete(watch.scheduler.schedule);
-  if (!watch.hasSaveSinceRequest || !(mayHaveMissedSaves || mayBringMigration(decision))) return;
+  if (!watch.hasSaveSinceRequest || !(mayHaveMissedSaves || mayBringMigration(decision))) return [];
   // While a file is broken, any app may be in it. Otherwise the command wasn't given the definitions of an unknown one.
   const isLeftOut = (id: string) => !watch.appFiles.has(id) && errors.files.size === 0;
-  for (const id of skipped.map(({ app }) => toAbsoluteId(app)))
-    if (requestedIds.delete(id) && !isLeftOut(id)) {
-      const text = adaptCommands`\`prepare\` of ${id} hasn't migrated, since files were saved before it could. Press p, or run \`devcluster deploy\`.`;
-      report.onDecided({ level: 'warn', text });
-    }
+  const withdrawnIds = skipped.map(({ app }) => toAbsoluteId(app)).filter((id) => requestedIds.delete(id));
+  for (const id of withdrawnIds.filter((each) => !isLeftOut(each))) {
+    const text = adaptCommands`\`prepare\` of ${id} hasn't migrated, since files were saved before it could. Press p, or run \`devcluster deploy\`.`;
+    report.onDecided({ level: 'warn', text });
+  }
+  return withdrawnIds;
 }
 
 function listOwnAttempts({ scheduler: { schedule } }: Watch): Attempt[] {
