@@ -49,6 +49,9 @@ export function createAppPeer(socket: Socket): Peer {
   };
   socket._write = (chunk, encoding, done) => write.call(socket, chunk, encoding, recordError(done));
   socket._writev = (chunks, done) => writev?.call(socket, chunks, recordError(done));
+  // An app that closes a connection just before its request arrives sends an end and then a reset. Only a write reveals
+  // that reset, which proves that the request wasn't read.
+  socket.prependOnceListener('end', () => socket.bytesRead === 0 && socket.writable && socket.write(noBytes));
   return peer;
 }
 

@@ -4,6 +4,7 @@ import { connect, createServer } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { afterEach, describe, expect, it } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
+import { createAppPeer, waitForEvent } from '#support/http/relay/peer';
 import { createMovableClock, systemClock } from '#support/time/clock';
 import { createStoppedClock, createTolerantClock } from '#test/support/server-clocks';
 import { cleanUp } from '../console/harness.ts';
@@ -126,6 +127,17 @@ describe('a request', () => {
     const resetting = await serve(server);
     const { port } = await startShop([taskAt(resetting), taskAt(await echoBody())]);
     for (let i = 0; i < 2; i++) expect((await call(port, { body: 'order' })).text).toBe('order');
+  });
+
+  it('counts as reset if the app closes its connection just before it arrives', async () => {
+    const server = createServer();
+    const socket = connect(await serve(server), '127.0.0.1');
+    const [[accepted]] = await Promise.all([once(server, 'connection'), once(socket, 'connect')]);
+    const app = createAppPeer(socket);
+    accepted.destroy();
+    socket.write('POST / HTTP/1.1\r\n\r\n');
+    while (!app.isEnded) await waitForEvent(app);
+    expect(app.error).toMatchObject({ code: expect.stringMatching(/^(EPIPE|ECONNRESET)$/) });
   });
 
   it.each(['destroy', 'resetAndDestroy'] as const)(
