@@ -336,6 +336,27 @@ describe('prepare', () => {
     expect(await readLog()).not.toContain('migrated');
   });
 
+  it("doesn't migrate once its database is healthy if a save was seen, but couldn't be planned", async () => {
+    const { id, parent, write, spawn, readLog, readVersion } = createProject();
+    const [db, other, code] = [`${id}-db`, `${id}-other`, join(parent, 'project/other/main.sh')];
+    mkdirSync(join(parent, 'project/other'));
+    writeFileSync(code, 'sleep 600');
+    write('other.json', defineApp(other, { cmd: 'sh {{folder}}/other/main.sh' }));
+    write('db.json', defineApp(db, { healthChecks: checkWith(`test -e ${parent}/healthy`) }));
+    write('marathon.json', defineApp(id, { env: { V: '1' }, dependencies: [db] }));
+    const watch = spawn('deploy', 'other.json', 'db.json', 'marathon.json', '--watch');
+    onTestFinished(async () => void (watch.child.kill('SIGINT') && (await watch.ended)));
+    await watch.waitForOutput(`✔ deploy ${other}`);
+    writeFileSync(join(parent, 'project/devcluster.yml'), 'prepare: [');
+    writeFileSync(code, 'sleep 601');
+    await watch.waitForOutput(`${id} hasn't migrated`);
+    writeFileSync(join(parent, 'healthy'), '');
+    await watch.waitForOutput(`✔ deploy ${db}`);
+    write('devcluster.yml', { prepare: [{ app: id, run: 'echo $V >>../log; true' }] });
+    await until(readVersion, (version) => version === '1');
+    expect(await readLog()).toBe('');
+  });
+
   it("keeps its app back if it fails after a save of another app's code", async () => {
     const { id, parent, write, spawn, waitForLog, readVersion } = createProject(`${untilReleased}; exit 1`);
     const [other, code] = [`${id}-other`, join(parent, 'project/other/main.sh')];

@@ -6,8 +6,8 @@ import { type FileStates, guessJobOutput, listChangedFiles } from './internal/jo
 
 export interface JobWatch {
   /**
-   * The apps whose jobs the user has asked for, by starting the command or with a key. A save only runs the jobs with
-   * `onSave`, since a migration may still be half written. An app leaves the set when such a job begins or isn't due, or at a save of its files.
+   * The apps whose migrations the user has asked for, by starting the command or with a key. A migration only begins while
+   * its app is in the set. The app leaves it then, if no job is due, or at a save that may have brought a half-written one.
    */
   requestedIds: Set<string>;
   /** The apps whose requested jobs have begun, but haven't succeeded. */

@@ -15,6 +15,7 @@ import type { OperationContext } from '../context.ts';
 import { allApps } from '../definitions/definition.ts';
 import type { Batch } from '../definitions/deployment-order.ts';
 import { folderOf, type LocalSettings } from '../definitions/local-settings.ts';
+import type { WorkloadDefinition } from '../definitions/shape.ts';
 import { withAppLock } from '../targets/app-lock.ts';
 import type { ClusterDestination } from '../targets/destination.ts';
 import { type AppJob, createAppJob } from './app-job.ts';
@@ -45,6 +46,8 @@ export interface PrepareOptions {
   /** Due jobs wait for the command's earlier batches, which may have their database. */
   turn: { mayRunJobs(): boolean; waitToRunJobs(): Promise<void> };
 }
+
+type Outcome = 'done' | 'notItsTurn' | 'withdrawn';
 
 const pauses = { firstMs: 250, factor: 1 };
 
@@ -78,44 +81,63 @@ export async function prepareApps(
   batch: Batch,
   options: PrepareOptions,
 ): Promise<void> {
-  const { local, turn } = options;
+  const { local } = options;
   const commandSeconds = local.timeouts?.command ?? defaultCommandSeconds;
-  for (const appJobs of iterateAppJobs(context, destination, batch, options)) {
-    const run = { ...appJobs, context, destination, batch, options, commandSeconds, folder: folderOf(context, local) };
-    await warnOfUnfinishedJobs(run);
-    if (run.jobs.length === 0) {
-      await keepJobsDue(run);
-      continue;
-    }
-    if (run.jobs[0]!.startsInFolder) warnOfOtherCheckout(context, local, `\`prepare\` of ${run.id} runs from`);
-    // The lock isn't held during the wait, so another command may run the jobs meanwhile.
-    if (!(await runIfDue(run, turn.mayRunJobs()))) {
-      await turn.waitToRunJobs();
-      context.signal.throwIfAborted();
-      await runIfDue(run, true);
-    }
+  const shared = { context, destination, batch, options, commandSeconds, folder: folderOf(context, local) };
+  const definitions = new Map(allApps(batch).map(({ id, definition }) => [id, { ...definition, id }]));
+  for (const id of new Set(local.prepare?.map(({ app }) => toAbsoluteId(app)))) {
+    const definition = definitions.get(id);
+    if (!definition) continue;
+    const prepare = () => prepareApp({ ...shared, ...createAppJobs(context, destination, batch, definition, options) });
+    // After a save has withdrawn the migration, only the jobs of a save are left.
+    while ((await prepare()) === 'withdrawn');
     context.signal.throwIfAborted();
   }
 }
 
-/** A save changes the app without its jobs. Afterwards nothing else would show a new image under the same name. */
-async function keepJobsDue({ inputs, record }: PrepareRun): Promise<void> {
-  if (!inputs.hasSameSource && (await inputs.isAppChanging())) await record.forgetSuccess();
+async function prepareApp(run: PrepareRun): Promise<Outcome> {
+  const { context, id, jobs, options } = run;
+  const { local, turn } = options;
+  await warnOfUnfinishedJobs(run);
+  if (jobs.length === 0) return keepJobsDue(run);
+  if (jobs[0]!.startsInFolder) warnOfOtherCheckout(context, local, `\`prepare\` of ${id} runs from`);
+  const outcome = await runIfDue(run, turn.mayRunJobs());
+  if (outcome !== 'notItsTurn') return outcome;
+  // The lock isn't held during the wait, so another command may run the jobs meanwhile.
+  await turn.waitToRunJobs();
+  context.signal.throwIfAborted();
+  return runIfDue(run, true);
 }
 
-/** @returns false if the jobs are due, but may not run yet */
-function runIfDue(run: PrepareRun, mayRun: boolean): Promise<boolean> {
-  const { context, destination, id, commandSeconds } = run;
-  const lock = { id, command: 'its `prepare`', timeoutSeconds: commandSeconds };
-  return withAppLock(context, destination, lock, async () => {
-    if (await areJobsDue(run)) {
-      if (mayRun) await runStep(context.progress, `prepare ${id}`, (step) => runJobs(run, step));
-      return mayRun;
-    }
+function withPrepareLock<T>(
+  { context, destination, id, commandSeconds }: PrepareRun,
+  work: () => Promise<T>,
+): Promise<T> {
+  return withAppLock(context, destination, { id, command: 'its `prepare`', timeoutSeconds: commandSeconds }, work);
+}
+
+/** A save changes the app without its jobs. Afterwards nothing else would show a new image under the same name. */
+async function keepJobsDue(run: PrepareRun): Promise<Outcome> {
+  const { inputs, record } = run;
+  if (!inputs.hasSameSource && (await inputs.isAppChanging())) await withPrepareLock(run, record.forgetSuccess);
+  return 'done';
+}
+
+function runIfDue(run: PrepareRun, mayRun: boolean): Promise<Outcome> {
+  const { context, id } = run;
+  return withPrepareLock(run, async () => {
+    if (isWithdrawn(run)) return 'withdrawn';
+    if (await areJobsDue(run))
+      return mayRun ? runStep(context.progress, `prepare ${id}`, (step) => runJobs(run, step)) : 'notItsTurn';
     settleRequest(run, 'done');
     context.progress.detail(`prepare ${id} is skipped, since nothing has changed; \`deploy --prepare\` runs it`);
-    return true;
+    return 'done';
   });
+}
+
+/** Whether the jobs include a migration that `deploy --watch` no longer asks for. */
+function isWithdrawn({ id, items, options: { jobWatch } }: PrepareRun): boolean {
+  return jobWatch?.requestedIds.has(id) === false && items.some(({ onSave }) => !onSave);
 }
 
 /** The record is that of the last run, which had either all jobs or only those of a save. */
@@ -154,7 +176,7 @@ async function warnOfUnfinishedJobs({ context, id, allCommands, record, options 
     );
 }
 
-async function runJobs(run: PrepareRun, step: StepHandle): Promise<void> {
+async function runJobs(run: PrepareRun, step: StepHandle): Promise<Outcome> {
   const { context, destination, batch, options, id, items, commands, jobs, inputs, record, folder, commandSeconds } =
     run;
   const { jobWatch } = options;
@@ -174,8 +196,11 @@ async function runJobs(run: PrepareRun, step: StepHandle): Promise<void> {
   let lastLine: string | undefined;
   for (const [i, job] of jobs.entries()) {
     if (i === items.findIndex(({ onSave }) => !onSave)) {
-      // A save during the earlier items may have brought a half-written migration.
       context.signal.throwIfAborted();
+      if (isWithdrawn(run)) {
+        step.dismiss();
+        return 'withdrawn';
+      }
       settleRequest(run, 'begun');
     }
     const texts = {
@@ -193,51 +218,42 @@ async function runJobs(run: PrepareRun, step: StepHandle): Promise<void> {
   options.onPrepared?.(id);
   // `deploy --watch` needn't guess at output that is recorded.
   if (after) jobWatch?.recordRun(id, { folder, before: finalState === state ? filesBefore : after, after });
+  return 'done';
 }
 
-/** Yields the jobs of each app in the batch. */
-function* iterateAppJobs(
+function createAppJobs(
   context: OperationContext,
   destination: ClusterDestination,
   batch: Batch,
+  definition: WorkloadDefinition,
   { local, keptIds, sameSourceIds, jobWatch }: PrepareOptions,
-): Generator<AppJobs> {
-  const { prepare = [] } = local;
-  const definitions = new Map(allApps(batch).map(({ id, definition }) => [id, { ...definition, id }]));
+): AppJobs {
+  const { id } = definition;
   const folder = folderOf(context, local);
-  for (const id of new Set(prepare.map(({ app }) => toAbsoluteId(app)).filter((app) => definitions.has(app)))) {
-    const definition = definitions.get(id)!;
-    const allItems = prepare.filter(({ app }) => toAbsoluteId(app) === id);
-    const items = jobWatch?.requestedIds.has(id) === false ? allItems.filter(({ onSave }) => onSave) : allItems;
-    const [commands, allCommands] = [items.map(({ run }) => run), allItems.map(({ run }) => run)];
-    const allJobs = allCommands.map((run) =>
-      createAppJob(destination, definition, { command: toCommand(run), env: [], folder }),
-    );
-    const jobs = allJobs.filter((_, i) => items.includes(allItems[i]!));
-    const { startsInFolder } = allJobs[0]!;
-    const isKept = keptIds?.includes(id) === true;
-    const hasSameSource = sameSourceIds?.includes(id) === true;
-    const app = {
-      definition,
-      batch,
-      folder,
-      startsInFolder,
-      isKept,
-      hasSameSource,
-      commands: allCommands.map(toCommand),
-    };
-    const inputs = createInputs(context, destination, app);
-    const record = openPrepareRecord(context, destination, id);
-    yield {
-      id,
-      items,
-      commands,
-      jobs,
-      inputs,
-      record,
-      allCommands: items.length < allItems.length ? allCommands : undefined,
-    };
-  }
+  const allItems = (local.prepare ?? []).filter(({ app }) => toAbsoluteId(app) === id);
+  const items = jobWatch?.requestedIds.has(id) === false ? allItems.filter(({ onSave }) => onSave) : allItems;
+  const allCommands = allItems.map(({ run }) => run);
+  const allJobs = allCommands.map((run) =>
+    createAppJob(destination, definition, { command: toCommand(run), env: [], folder }),
+  );
+  const inputs = createInputs(context, destination, {
+    definition,
+    batch,
+    folder,
+    startsInFolder: allJobs[0]!.startsInFolder,
+    isKept: keptIds?.includes(id) === true,
+    hasSameSource: sameSourceIds?.includes(id) === true,
+    commands: allCommands.map(toCommand),
+  });
+  return {
+    id,
+    items,
+    commands: items.map(({ run }) => run),
+    jobs: allJobs.filter((_, i) => items.includes(allItems[i]!)),
+    inputs,
+    record: openPrepareRecord(context, destination, id),
+    allCommands: items.length < allItems.length ? allCommands : undefined,
+  };
 }
 
 function describeNextRun({ onSave }: Preparation, isWatched: boolean): string {

@@ -28,8 +28,6 @@ export interface SavePlan extends Pick<Schedule, 'unknownIds'> {
   plans: readonly MemberPlan[];
   errors: Pick<PlanErrors, 'files' | 'apps'>;
   saved: SaveDecision;
-  /** The apps whose migration hadn't begun yet, and mustn't run after this save. */
-  withdrawnIds?: readonly string[];
 }
 
 /** Gives up the attempts that a save evidently outdates, and forgets the failed builds that it may have fixed. */
@@ -108,14 +106,12 @@ interface Concern {
   isNew: boolean;
   /** Whether the user has saved for its sake, even if nothing has changed. */
   isRequested: boolean;
-  /** Whether the save has withdrawn its migration. */
-  isWithdrawn: boolean;
 }
 
 function chooseAttempt(
   schedule: Schedule,
   plan: MemberPlan,
-  { saved, withdrawnIds = [] }: SavePlan,
+  { saved }: SavePlan,
   changedIds: ReadonlySet<string>,
 ): Attempt {
   const previous = schedule.attempts.get(plan.key);
@@ -127,8 +123,7 @@ function chooseAttempt(
   // The first save reports the unchanged apps too, so that the user and scripts see when all of them run.
   if (!previous) return hasChanges(plan) || plan.kind === 'group' ? next : { ...next, goal: 'confirm' };
   const isNew = isOutdated || previous.phase === 'outdated' || plan.fingerprint !== previous.plan.fingerprint;
-  const isWithdrawn = withdrawnIds.includes(plan.id);
-  const concern = { next, isNew, isWithdrawn, isRequested: isRetryRequested(plan, saved, changedIds) };
+  const concern = { next, isNew, isRequested: isRetryRequested(plan, saved, changedIds) };
   if (!wasDeployedBeforePlan(schedule, previous)) return chooseAfterUnfinished(previous, concern, saved);
   if (saved.isOnlyLive && !hasChanges(plan)) return { ...previous, plan, sent: undefined };
   const isForAllApps = saved.owners.length === 0 && changedIds.size === 0 && !saved.requestsJobs;
@@ -145,7 +140,7 @@ function chooseAfterSuccess(previous: Attempt, { next, isNew, isRequested }: Con
 }
 
 function chooseAfterUnfinished(previous: Attempt, concern: Concern, saved: SaveDecision): Attempt {
-  const { next, isNew, isRequested, isWithdrawn } = concern;
+  const { next, isNew, isRequested } = concern;
   const { plan, save } = next;
   const knownError = !isRequested && previous.phase === 'failed' ? previous.error : undefined;
   const origin = { ...next.origin, knownError };
@@ -155,8 +150,6 @@ function chooseAfterUnfinished(previous: Attempt, concern: Concern, saved: SaveD
   if (isRetried || (isBystander(previous) && saved.owners.flat().includes(plan.id)))
     return { ...createRetry(previous, plan), save, origin };
   if (mayChangeJobs || hasOtherRemovals(previous, plan)) return next;
-  // Its rollout is waiting to migrate, so a new one replaces it. The save doesn't wait for that one.
-  if (isWithdrawn && previous.phase === 'running' && !previous.sent) return { ...next, save: previous.save };
   // A source that isn't watched may have changed since the app was sent, which a later save has to notice.
   const { inputs } = previous.sent ? previous.plan : plan;
   return { ...previous, plan: { ...plan, inputs }, ...(isRequested && previous.phase === 'running' && { save }) };

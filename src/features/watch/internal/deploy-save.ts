@@ -50,6 +50,7 @@ export async function deploySave(context: OperationContext, watch: Watch, files:
   const decision = decideSave(found.files, found.apps, watch.wantsJobs);
   const save = { context: { ...context, progress: report.progress }, watch, decision, report };
   announceDecision(save);
+  withdrawMigrations(save);
   if (decision.isOnlyLive && listDecidedIds(decision, ({ isOutdated }) => isOutdated).length === 0) return true;
   watch.scheduler.dispatch({ kind: 'saved', saved: decision });
   const prepared = await prepareOrReport(save);
@@ -114,7 +115,7 @@ function startRollouts(save: Save, { planned, plan, options }: PreparedSave): bo
   const { schedule } = watch.scheduler;
   const hasErrors = schedule.errors.printed.save === schedule.save;
   if (watch.front.forcesJobs) watch.forcedJobs ??= selectForcedJobs(context, planned);
-  const withdrawnIds = requestJobs(save, planned, plan);
+  requestMigrations(save, planned, plan);
   watch.latest = { planned, options };
   report.onPlanned(planned.changes);
   addSave(watch.reporter, schedule, {
@@ -123,34 +124,35 @@ function startRollouts(save: Save, { planned, plan, options }: PreparedSave): bo
     hasErrors,
     confirmUnchanged: (batches) => confirmUnchanged(save, options, batches),
   });
-  watch.scheduler.dispatch({ kind: 'planned', plan: { ...plan, withdrawnIds } });
+  watch.scheduler.dispatch({ kind: 'planned', plan });
   return hasErrors;
 }
 
-/**
- * Passes the user's wish for the jobs on to their apps, unless a later save may have brought a half-written migration.
- * @returns the apps for which the wish is withdrawn
- */
-function requestJobs({ watch, decision, report }: Save, { local }: PlannedDeployment, { errors }: SavePlan): string[] {
-  const { requestedIds } = watch.jobs;
-  const skipped = (local?.prepare ?? []).filter(({ onSave }) => !onSave);
-  watch.front.reportSkippedJobs(skipped.filter(({ app }) => watch.appFiles.has(toAbsoluteId(app))));
-  if (decision.requestsJobs) {
-    watch.wantsJobs = false;
-    watch.hasRunJobs = false;
-    for (const { app } of local?.prepare ?? []) requestedIds.add(toAbsoluteId(app));
-  }
+/** Passes the user's wish for the jobs on to their apps. */
+function requestMigrations(save: Save, { local }: PlannedDeployment, { errors }: SavePlan): void {
+  const { watch, decision } = save;
+  const migrations = (local?.prepare ?? []).filter(({ onSave }) => !onSave);
+  const knownMigrations = migrations.filter(({ app }) => watch.appFiles.has(toAbsoluteId(app)));
+  watch.front.reportSkippedJobs(knownMigrations);
+  if (!decision.requestsJobs) return;
+  watch.wantsJobs = false;
+  watch.hasRunJobs = false;
+  // While a file is broken, any app may be in it. Otherwise the command wasn't given the definitions of an unknown one.
+  for (const { app } of errors.files.size > 0 ? migrations : knownMigrations)
+    watch.jobs.requestedIds.add(toAbsoluteId(app));
+  withdrawMigrations(save);
+}
+
+/** Withdraws the requested migrations that haven't begun, if a later save may have brought a half-written one. */
+function withdrawMigrations({ watch, decision, report }: Save): void {
   // The folder of an app that couldn't be planned may not have been watched.
   const mayHaveMissedSaves = !watch.latest || !isComplete(watch.scheduler.schedule);
-  if (!watch.hasSaveSinceRequest || !(mayHaveMissedSaves || mayBringMigration(decision))) return [];
-  // While a file is broken, any app may be in it. Otherwise the command wasn't given the definitions of an unknown one.
-  const isLeftOut = (id: string) => !watch.appFiles.has(id) && errors.files.size === 0;
-  const withdrawnIds = skipped.map(({ app }) => toAbsoluteId(app)).filter((id) => requestedIds.delete(id));
-  for (const id of withdrawnIds.filter((each) => !isLeftOut(each))) {
+  if (!watch.hasSaveSinceRequest || !(mayHaveMissedSaves || mayBringMigration(decision))) return;
+  for (const id of watch.jobs.requestedIds) {
     const text = adaptCommands`\`prepare\` of ${id} hasn't migrated, since files were saved before it could. Press p, or run \`devcluster deploy\`.`;
     report.onDecided({ level: 'warn', text });
   }
-  return withdrawnIds;
+  watch.jobs.requestedIds.clear();
 }
 
 function listOwnAttempts({ scheduler: { schedule } }: Watch): Attempt[] {
