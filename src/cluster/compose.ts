@@ -8,6 +8,7 @@ import { composeCluster, previewAllocation } from '../runtime/docker/compose-inp
 import { makePlan, type PlanInput } from '../topology/plan.ts';
 import { describeMissingGate } from './access/protections.ts';
 import type { ClusterContext } from './context.ts';
+import { loadDockerFeatures } from './docker-features.ts';
 import { isPlanned } from './state/record.ts';
 import { buildAllocationRequest } from './up/allocate.ts';
 import { chooseGate } from './up/choose-gate.ts';
@@ -56,7 +57,7 @@ export async function buildComposeProject(
   const engine = existing?.engine ?? resolveEngine(config);
   const preview = await previewAllocation(env, buildAllocationRequest(config, engine));
   const request = { config, configFolder, imageSet: preview.imageSet ?? 'clusterd', signal: context.signal };
-  const clusterdTag = await (await context.runtime('docker')).chooseClusterdTag?.(request);
+  const clusterdTag = await (await loadDockerFeatures(context)).chooseClusterdTag(request);
   const allocation = { ...preview, clusterdTag };
   const marathonPrincipal = hasMarathonWithoutPrincipal(replacedText) ? undefined : newMarathonPrincipal;
   const publicConfig = omitProxyPasswords(config, engine, allocation.imageSet);

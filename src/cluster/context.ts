@@ -99,7 +99,7 @@ export async function connectToCluster(context: ClusterContext, record: PlannedR
   const { progress, signal } = context;
   const runtime = await context.runtime(record.runtime);
   try {
-    if (record.phase !== 'kept' && (await runtime.reviveTunnel?.(record.plan, signal)))
+    if (record.phase !== 'kept' && (await runtime.docker?.reviveTunnel(record.plan, signal)))
       progress.note(`Opened the tunnel to the cluster '${record.name}' again`);
   } catch (error) {
     signal.throwIfAborted();

@@ -9,6 +9,7 @@ import { type ClusterContext, connectToCluster } from './context.ts';
 import { assertInCurrentDaemon, type DaemonMismatch, findDaemonMismatch } from './daemon/mismatch.ts';
 import { findOtherJobError } from './daemon/other-job.ts';
 import { uninstallResolver } from './dns/system-resolver.ts';
+import { loadDockerFeatures } from './docker-features.ts';
 import { withClusterLock } from './state/lock.ts';
 import { assertOwnStateFolder, type ClusterRecord, isPlanned } from './state/record.ts';
 import { removePartialSnapshot } from './state/snapshot-journal.ts';
@@ -158,7 +159,7 @@ async function removeEverywhere(context: ClusterContext, name: string, keepData:
   const docker = await context.detectDocker({ runtime: 'auto' });
   if (!docker?.available || (await isLeftToOtherJob(context, { name, runtime: 'docker' }))) return false;
   const runtime = await context.runtime('docker');
-  const { containers = [], volumes = [] } = (await runtime.daemons?.fetchContent(name)) ?? {};
+  const { containers, volumes } = await (await loadDockerFeatures(context)).daemons.fetchContent(name);
   await runtime.remove(name, { keepData, graceMs });
   return containers.length > 0 || (volumes.length > 0 && !keepData);
 }

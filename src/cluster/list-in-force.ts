@@ -67,7 +67,7 @@ export async function assertRouterHasRecordedList(
   upCommand: string,
 ): Promise<void> {
   if (!plan?.router) return;
-  const inForce = await (await context.runtime(plan.runtime)).fetchListInForce?.(plan.router);
+  const inForce = await (await context.runtime(plan.runtime)).docker?.fetchListInForce(plan.router);
   const difference = describeIsolationDifference(inForce, plan.router.allowed);
   if (!difference) return;
   const message = `An \`up\` of '${name}' hasn't finished its change of network.allowed, which ${difference}`;

@@ -179,12 +179,12 @@ export async function inspectCluster(
   { troubles: diagnose, ...sources }: StatusSources = {},
 ): Promise<StatusDocument> {
   const { plan } = record;
-  const portsPromise = runtime.inspectPorts?.(plan);
+  const portsPromise = runtime.docker?.inspectPorts(plan);
   // This promise is awaited later, so an early rejection must not count as unhandled.
   portsPromise?.catch(() => {});
   const { units, observed, timeoutMs } = await observeServices(plan, runtime, sources);
   // Failures explain the nodes' states, so they are read after those states.
-  const failuresPromise = runtime.inspectFailures?.(plan).catch(fallBackTo([]));
+  const failuresPromise = runtime.inspectFailures(plan).catch(fallBackTo([]));
 
   const services = listPartitionedLast(observed, units);
   const clients = createClusterClients(plan, timeoutMs);
@@ -195,8 +195,8 @@ export async function inspectCluster(
     );
   const counts = await fetchFigures(plan, services, timeoutMs);
   const diagnoses = await diagnosesPromise;
-  const routerPromise = plan.router && runtime.inspectRouter?.(plan.router);
-  const [portForwarder, router, failures = []] = await Promise.all([portsPromise, routerPromise, failuresPromise]);
+  const routerPromise = plan.router && runtime.docker?.inspectRouter(plan.router);
+  const [portForwarder, router, failures] = await Promise.all([portsPromise, routerPromise, failuresPromise]);
   const accessNotes = accessNotesOf(record, runtime, portForwarder);
 
   const register = services.flatMap(({ health }) => (health.ready ? (health.register ?? []) : []))[0];
@@ -340,7 +340,7 @@ export function accessNotesOf(record: ProtectedCluster, runtime: Inspector, prob
     return [adaptCommands('Clients need a user and a password: `devcluster env` prints addresses with both.')];
   if (config.network.share) return ['Everybody who reaches its ports may use this cluster (network.share).'];
   return [
-    ...(runtime.accessNotes?.(plan, problems.gateProblem) ?? []),
+    ...runtime.accessNotes(plan, problems.gateProblem),
     ...findMissingProtections(record, problems).map(({ title, hint }) => `${title}. ${hint}`),
   ];
 }

@@ -148,7 +148,7 @@ async function prepareConsoleForWindows(
   // Docker Desktop's containers have WSL's kernel too, but WSL relays none of their ports.
   if (!isWsl() || (!process.env.WSL_DISTRO_NAME && existsSync('/.dockerenv'))) return;
   await ensureConsoleToken(context.records.paths.cluster(record.name).folder);
-  if (previous) await runtime.copyFilesToNodes?.(record.plan);
+  if (previous) await runtime.docker?.copyFilesToNodes(record.plan);
 }
 
 /** Stores that the cluster is ready, and builds the result of `up`. */
@@ -164,7 +164,7 @@ async function markClusterUp(run: UpRun, cluster: PlannedCluster, startup: Start
   if (startup.deferredUnits.length > 0) record.outdatedUnits = startup.deferredUnits;
   if (outcome !== 'unchanged') record.readyInSeconds = seconds;
   const [accessProblems] = await Promise.all([
-    record.plan.portForwarder && cluster.runtime.readAccessProblems?.(record.plan).catch(fallBackTo(undefined)),
+    record.plan.portForwarder && cluster.runtime.docker?.readAccessProblems(record.plan).catch(fallBackTo(undefined)),
     run.context.records.write(record),
   ]);
 

@@ -280,7 +280,7 @@ export interface RemoteDaemon {
   isCiService: boolean;
 }
 
-interface DockerDaemons {
+export interface DockerDaemons {
   readonly current: DockerDaemon;
   /** Is set if the current daemon is on another machine. */
   readonly remote?: RemoteDaemon | undefined;
@@ -300,6 +300,91 @@ export interface RuntimeOptions {
   progress?: Progress;
 }
 
+/** The operations that only a cluster in Docker has. */
+export interface DockerFeatures {
+  /** Finds out which daemon has a cluster. */
+  readonly daemons: DockerDaemons;
+  /**
+   * Calls `read` with each agent's folder in the cluster's Docker volumes. The cluster needs no record.
+   * @internal
+   */
+  readAgentVolumes<T>(
+    cluster: string,
+    read: (node: string, folder: AgentFolder) => Promise<T>,
+    signal: AbortSignal,
+    isSelected?: (node: string, volume: string) => boolean,
+  ): Promise<T[]>;
+  /** Parts that were removed by others. */
+  missingParts(plan: ClusterPlan): Promise<MissingParts>;
+  /** Whether tasks can have a folder of this machine as a volume. */
+  seesFolder(plan: ClusterPlan, folder: string): Promise<boolean>;
+  /**
+   * Creates the volume that a temporary cluster has in place of a named one.
+   * @internal
+   */
+  createOwnVolume(cluster: string, name: string): Promise<void>;
+  /** Whether tasks can join a network of this name. */
+  hasNetwork(name: string): Promise<boolean>;
+  /**
+   * Connects to the sidecar in the container that a URL's host names.
+   * @internal
+   */
+  readonly sidecarConnections: HttpAgent;
+  /** An image with Node.js and the sample apps' files. */
+  samplesImage(): Promise<string>;
+  /**
+   * Pulls missing images of the plan's upstream programs.
+   * @returns whether anything was pulled
+   */
+  ensureImages(request: ImageRequest): Promise<boolean>;
+  /** Chooses the tag of clusterd's image for a new cluster. */
+  chooseClusterdTag(request: ClusterdTagRequest): Promise<string>;
+  /**
+   * Starts the port forwarder, if the cluster needs one to publish its ports.
+   * @throws DevclusterError conflict: another program has one of the ports
+   */
+  openPorts(plan: ClusterPlan, limits: { timeoutMs: number; signal: AbortSignal }): Promise<void>;
+  /**
+   * Starts the router of an isolated cluster, and resolves once it enforces a list. An existing router keeps its own.
+   * @throws DevclusterError CANNOT_ISOLATE @internal
+   */
+  ensureRouter(plan: ClusterPlan): Promise<void>;
+  /** Resolves once an existing router has the plan's list. @throws DevclusterError CANNOT_ISOLATE @internal */
+  updateRouter(plan: ClusterPlan): Promise<void>;
+  /** Asks the router for its entries of `network.allowed`. @internal */
+  fetchListInForce(router: RouterSpec): Promise<readonly string[]>;
+  /** Reads the router's state and its list. */
+  inspectRouter(router: RouterSpec): Promise<RouterReport>;
+  /**
+   * Tries a router in a temporary network, and changes no cluster.
+   * @param cluster decides the nodes' image, which the later steps use too
+   * @throws DevclusterError CANNOT_ISOLATE @internal
+   */
+  assertCanIsolate(
+    settings: Pick<AllocationRequest, 'dockerNetworks' | 'publish' | 'subnet'>,
+    cluster?: { existing: { name: string; image?: string | undefined }; timeoutSeconds?: number },
+  ): Promise<void>;
+  /** Whether the gateway of the cluster's network is a router; undefined if there is no network. @internal */
+  hasIsolatedNetwork(cluster: string): Promise<boolean | undefined>;
+  /** Whether it is certain that a new cluster would get the port forwarder in this machine's network. @internal */
+  canForwardPorts(existing: { name: string; image: string | undefined }, timeoutSeconds: number): Promise<boolean>;
+  /** Opens the cluster's tunnel again, if that has ended while the cluster runs. @returns whether it has done so */
+  reviveTunnel(plan: ClusterPlan, signal: AbortSignal): Promise<boolean>;
+  /** Revives the tunnel whenever its process has ended, until the signal aborts. @internal */
+  keepTunnelOpen(plan: ClusterPlan, signal: AbortSignal): void;
+  /** Returns a sentence while the tunnel's connection to Docker is lost. It sends no request. @internal */
+  describeLostConnection(plan: ClusterPlan): string | undefined;
+  /** The state of what `openPorts` has started; undefined if nothing was needed. */
+  inspectPorts(plan: ClusterPlan): Promise<PortsStatus | undefined>;
+  /** Reads a part of what `inspectPorts` returns, with a single request. The port forwarder must be running. */
+  readAccessProblems(plan: ClusterPlan): Promise<AccessProblems>;
+  /**
+   * Copies the cluster's secrets and `nodeFiles` to running nodes that don't read them from its folder.
+   * @param removedSecrets the names of secrets to delete from the nodes
+   */
+  copyFilesToNodes(plan: ClusterPlan, removedSecrets?: readonly string[]): Promise<void>;
+}
+
 /**
  * Runs units, as local processes or as Docker containers. A unit is a process or container with one or more services of
  * a node. Every operation is idempotent, and safe after any failed one. Clusters are identified only by their name, so
@@ -307,10 +392,10 @@ export interface RuntimeOptions {
  */
 export interface Runtime {
   readonly kind: RuntimeKind;
-  /** Finds out which daemon has a cluster; only for Docker. */
-  readonly daemons?: DockerDaemons;
-  /** How many units to start in parallel; default: all. */
-  readonly startsAtOnce?: number;
+  /** What only Docker can do. It is undefined for local processes. */
+  readonly docker: DockerFeatures | undefined;
+  /** How many units to start in parallel. */
+  readonly startsAtOnce: number;
   /** Finds and reserves addresses, ports, task ports and folders. An existing cluster gets the same ones again. */
   reserve(request: AllocationRequest, known?: Allocation): Promise<Allocation>;
   /**
@@ -324,82 +409,10 @@ export interface Runtime {
    */
   openAgentFolder(plan: ClusterPlan, node: NodePlan, signal: AbortSignal): Promise<AgentFolder>;
   /**
-   * Calls `read` with each agent's folder in the cluster's Docker volumes. The cluster needs no record.
+   * Lists the values of PATH that the running nodes give their tasks, if they take it from a shell.
    * @internal
    */
-  readAgentVolumes?<T>(
-    cluster: string,
-    read: (node: string, folder: AgentFolder) => Promise<T>,
-    signal: AbortSignal,
-    isSelected?: (node: string, volume: string) => boolean,
-  ): Promise<T[]>;
-  /** Parts that were removed by others; only for runtimes where that happens. */
-  missingParts?(plan: ClusterPlan): Promise<MissingParts>;
-  /** Whether tasks can have a folder of this machine as a volume; only for runtimes where they may not. */
-  seesFolder?(plan: ClusterPlan, folder: string): Promise<boolean>;
-  /**
-   * Creates the volume that a temporary cluster has in place of a named one; only for runtimes that have such volumes.
-   * @internal
-   */
-  createOwnVolume?(cluster: string, name: string): Promise<void>;
-  /** Whether tasks can join a network of this name; only for runtimes that have networks. */
-  hasNetwork?(name: string): Promise<boolean>;
-  /**
-   * Lists the values of PATH that the running nodes give their tasks; only for runtimes that take it from a shell.
-   * @internal
-   */
-  listTaskPaths?(plan: ClusterPlan): string[];
-  /**
-   * Connects to the sidecar in the container that a URL's host names; only for runtimes that have upstream agents.
-   * @internal
-   */
-  readonly sidecarConnections?: HttpAgent;
-  /** An image with Node.js and the sample apps' files, if nodes are containers. */
-  samplesImage?(): Promise<string>;
-  /**
-   * Pulls missing images of the plan's upstream programs; only for runtimes that use images.
-   * @returns whether anything was pulled
-   */
-  ensureImages?(request: ImageRequest): Promise<boolean>;
-  /** Chooses the tag of clusterd's image for a new cluster. */
-  chooseClusterdTag?(request: ClusterdTagRequest): Promise<string>;
-  /**
-   * Starts the port forwarder, if the cluster needs one to publish its ports.
-   * @throws DevclusterError conflict: another program has one of the ports
-   */
-  openPorts?(plan: ClusterPlan, limits: { timeoutMs: number; signal: AbortSignal }): Promise<void>;
-  /**
-   * Starts the router of an isolated cluster, and resolves once it enforces a list. An existing router keeps its own.
-   * @throws DevclusterError CANNOT_ISOLATE @internal
-   */
-  ensureRouter?(plan: ClusterPlan): Promise<void>;
-  /** Resolves once an existing router has the plan's list. @throws DevclusterError CANNOT_ISOLATE @internal */
-  updateRouter?(plan: ClusterPlan): Promise<void>;
-  /** Asks the router for its entries of `network.allowed`. @internal */
-  fetchListInForce?(router: RouterSpec): Promise<readonly string[]>;
-  /** Only a runtime that can isolate a cluster has this. */
-  inspectRouter?(router: RouterSpec): Promise<RouterReport>;
-  /**
-   * Tries a router in a temporary network, and changes no cluster.
-   * @param cluster decides the nodes' image, which the later steps use too
-   * @throws DevclusterError CANNOT_ISOLATE @internal
-   */
-  assertCanIsolate?(
-    settings: Pick<AllocationRequest, 'dockerNetworks' | 'publish' | 'subnet'>,
-    cluster?: { existing: { name: string; image?: string | undefined }; timeoutSeconds?: number },
-  ): Promise<void>;
-  /** Whether the gateway of the cluster's network is a router; undefined if there is no network. @internal */
-  hasIsolatedNetwork?(cluster: string): Promise<boolean | undefined>;
-  /** Whether it is certain that a new cluster would get the port forwarder in this machine's network. @internal */
-  canForwardPorts?(existing: { name: string; image: string | undefined }, timeoutSeconds: number): Promise<boolean>;
-  /** Opens the cluster's tunnel again, if that has ended while the cluster runs. @returns whether it has done so */
-  reviveTunnel?(plan: ClusterPlan, signal: AbortSignal): Promise<boolean>;
-  /** Revives the tunnel whenever its process has ended, until the signal aborts. @internal */
-  keepTunnelOpen?(plan: ClusterPlan, signal: AbortSignal): void;
-  /** Returns a sentence while the tunnel's connection to Docker is lost. It sends no request. @internal */
-  describeLostConnection?(plan: ClusterPlan): string | undefined;
-  /** The state of what `openPorts` has started; undefined if nothing was needed. */
-  inspectPorts?(plan: ClusterPlan): Promise<PortsStatus | undefined>;
+  listTaskPaths(plan: ClusterPlan): string[];
   /** Starts the unit unless it is running; resolves when it has started, not when it is ready. */
   start(plan: ClusterPlan, unit: UnitPlan): Promise<void>;
   /**
@@ -408,7 +421,7 @@ export interface Runtime {
    */
   stop(plan: ClusterPlan, node: NodePlan, unit?: UnitPlan): Promise<void>;
   /** Gives tasks more time than `stop` does. @internal */
-  readonly taskStopper?: TaskStopper;
+  readonly taskStopper: TaskStopper;
   /** Sends SIGKILL to everything on the node, tasks included. */
   kill(plan: ClusterPlan, node: NodePlan): Promise<void>;
   pause(plan: ClusterPlan, node: NodePlan): Promise<void>;
@@ -421,11 +434,9 @@ export interface Runtime {
   advance(plan: ClusterPlan, node: NodePlan, ms: number): Promise<void>;
   inspect(plan: ClusterPlan, options?: InspectOptions): Promise<UnitStatus[]>;
   /** The failures of units that are down, and of those that were restarted since a command started them. */
-  inspectFailures?(plan: ClusterPlan): Promise<UnitFailure[]>;
+  inspectFailures(plan: ClusterPlan): Promise<UnitFailure[]>;
   /** Lists sentences about who else can use a cluster that isn't shared; none if only its owner can. */
-  accessNotes?(plan: ClusterPlan, gateProblem?: string): string[];
-  /** Reads a part of what `inspectPorts` returns, with a single request. The port forwarder must be running. */
-  readAccessProblems?(plan: ClusterPlan): Promise<AccessProblems>;
+  accessNotes(plan: ClusterPlan, gateProblem?: string): string[];
   /** Reports events of the plan's units until the signal aborts. */
   watch(plan: ClusterPlan, onEvent: (event: UnitEvent) => void, signal: AbortSignal): void;
   /**
@@ -449,12 +460,9 @@ export interface Runtime {
    * exit code.
    */
   exec(plan: ClusterPlan, node: NodePlan, command: readonly string[], task?: TaskSandbox): Promise<number>;
-  /**
-   * Copies the cluster's secrets and `nodeFiles` to running nodes that don't read them from its folder.
-   * @param removedSecrets the names of secrets to delete from the nodes
-   */
-  copyFilesToNodes?(plan: ClusterPlan, removedSecrets?: readonly string[]): Promise<void>;
 }
 
 /** The part of a runtime that a status needs. */
-export type Inspector = Pick<Runtime, 'inspect' | 'inspectPorts' | 'inspectRouter' | 'inspectFailures' | 'accessNotes'>;
+export interface Inspector extends Pick<Runtime, 'inspect' | 'inspectFailures' | 'accessNotes'> {
+  readonly docker: Pick<DockerFeatures, 'inspectPorts' | 'inspectRouter'> | undefined;
+}

@@ -276,5 +276,5 @@ async function promptForSecrets(context: CommandContext, needed: readonly string
     const value = extractSecret(await readSecretInput(context, `Value of ${name}:`), context.progress.warn);
     if (value.length > 0) await store.set(name, value);
   }
-  await cluster.runtime.copyFilesToNodes?.(cluster.plan);
+  await cluster.runtime.docker?.copyFilesToNodes(cluster.plan);
 }

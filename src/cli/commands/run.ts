@@ -99,7 +99,7 @@ async function runAttached(context: RunContext): Promise<number> {
   const warn = (text: string) => context.progress.warn(text);
   const forwarder = createAppForwarder(cluster, warn, true);
   const ended = new AbortController();
-  runtime.keepTunnelOpen?.(plan, ended.signal);
+  runtime.docker?.keepTunnelOpen(plan, ended.signal);
   try {
     const variables = {
       ...(await fetchEntryVariables(plan, async (missing) => {

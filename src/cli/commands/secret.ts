@@ -49,7 +49,7 @@ async function set(context: Context<'secret'>, cluster: CliCluster): Promise<voi
   const changed = await store.has(name);
   if (changed) await announceCluster(context);
   await store.set(name, value);
-  await cluster.runtime.copyFilesToNodes?.(cluster.plan);
+  await cluster.runtime.docker?.copyFilesToNodes(cluster.plan);
   const text = `The secret '${name}' is ${changed ? 'changed' : 'set'}.`;
   context.output.result({ name, changed }, await withRestartHint(cluster, [path], text));
 }
@@ -69,7 +69,7 @@ async function importFile(context: Context<'secret'>, cluster: CliCluster): Prom
   const store = openSecretStore(context, cluster.plan.name);
   if ((await Promise.all(names.map((name) => store.has(name)))).includes(true)) await announceCluster(context);
   for (const [name, value] of values) await store.set(name, value);
-  await cluster.runtime.copyFilesToNodes?.(cluster.plan);
+  await cluster.runtime.docker?.copyFilesToNodes(cluster.plan);
   const summary = names.length === 0 ? `${file} holds no values.` : `Imported ${names.join(', ')}.`;
   context.output.result({ imported: names }, await withRestartHint(cluster, names, summary));
 }
@@ -114,7 +114,7 @@ async function remove(context: Context<'secret'>, cluster: CliCluster): Promise<
       `${appsUsingSecret.join(', ')} could not start new tasks then.`,
     ]);
   await store.remove(name);
-  await cluster.runtime.copyFilesToNodes?.(cluster.plan, [path]);
+  await cluster.runtime.docker?.copyFilesToNodes(cluster.plan, [path]);
   context.output.result({ name, removed: true }, `The secret '${name}' is removed.`);
 }
 

@@ -35,7 +35,7 @@ export async function noteMissingFileEvents(
   definitionPaths: readonly string[],
 ): Promise<void> {
   const { platform } = process;
-  const daemon = destination.cluster?.runtime.daemons?.current;
+  const daemon = destination.cluster?.runtime.docker?.daemons.current;
   // The first plan reports the errors of the settings.
   const local = findProductWithoutEvents({ platform, daemon })
     ? await destination.readLocalSettings?.().catch(fallBackTo(undefined))

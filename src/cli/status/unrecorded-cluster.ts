@@ -5,6 +5,7 @@ import { adaptCommands } from '#support/command-lines';
 import { fallBackTo } from '#support/ignored-errors';
 import { noProgress } from '#support/logging/progress';
 import { createClusterContext } from '../../cluster/context.ts';
+import { loadDockerFeatures } from '../../cluster/docker-features.ts';
 import type { CommandContext } from '../table/spec.ts';
 
 /** The status is complete without Docker, so a daemon that hangs only gets this time. */
@@ -22,7 +23,7 @@ async function hasUnrecordedVolumes({ env, signal }: CommandContext, name: strin
   const limited = AbortSignal.any([signal, createTimeoutSignal(detectionTimeoutMs)]);
   const context = createClusterContext({ env, progress: noProgress, signal: limited });
   if ((await context.records.read(name)) || !(await context.detectDocker({ runtime: 'auto' }))?.available) return false;
-  const { daemons } = await context.runtime('docker');
-  if (!daemons || (await daemons.fetchContent(name)).volumes.length === 0) return false;
+  const { daemons } = await loadDockerFeatures(context);
+  if ((await daemons.fetchContent(name)).volumes.length === 0) return false;
   return !(await daemons.findOtherJobError(name));
 }

@@ -6,6 +6,7 @@ import { fallBackTo } from '#support/ignored-errors';
 import { createRuntime } from '../../runtime/index.ts';
 import type { Inspector, OtherDaemon, Runtime } from '../../runtime/types.ts';
 import type { ClusterContext, OpenCluster } from '../context.ts';
+import { loadDockerFeatures } from '../docker-features.ts';
 import type { ClusterRecord } from '../state/record.ts';
 import { type ClusterLocation, decideLocation } from './decide.ts';
 
@@ -29,8 +30,8 @@ export async function findDaemonMismatch(
 ): Promise<DaemonMismatch | undefined> {
   if (record?.runtime !== 'docker' || !record.dockerDaemon) return undefined;
   const { name: cluster, dockerDaemon } = record;
-  const { daemons } = await context.runtime('docker');
-  if (!daemons || daemons.current.resolvedAddress === dockerDaemon.resolvedAddress) return undefined;
+  const { daemons } = await loadDockerFeatures(context);
+  if (daemons.current.resolvedAddress === dockerDaemon.resolvedAddress) return undefined;
   const recorded = await daemons.probeOther(dockerDaemon, cluster, context.signal);
   const content = await daemons.fetchContent(cluster).catch((error: unknown) => {
     if (!(error instanceof DevclusterError)) throw error;

@@ -1,5 +1,6 @@
 import type { DevclusterError } from '#support/errors';
 import type { ClusterContext } from '../context.ts';
+import { loadDockerFeatures } from '../docker-features.ts';
 import type { ClusterRecord } from '../state/record.ts';
 
 type Cluster = Pick<ClusterRecord, 'name' | 'runtime'>;
@@ -9,7 +10,7 @@ export async function findOtherJobError(
   context: Pick<ClusterContext, 'runtime'>,
   { name, runtime }: Cluster,
 ): Promise<DevclusterError | undefined> {
-  return runtime === 'docker' ? (await context.runtime(runtime)).daemons?.findOtherJobError(name) : undefined;
+  return runtime === 'docker' ? (await loadDockerFeatures(context)).daemons.findOtherJobError(name) : undefined;
 }
 
 /** @throws DevclusterError conflict */

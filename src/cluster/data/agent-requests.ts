@@ -16,7 +16,7 @@ export type AgentState = 'ready' | 'unreachable' | 'upstream';
 /** What it takes to reach the agents of a cluster. */
 export interface AgentAccess {
   plan: ClusterPlan;
-  runtime: Pick<Runtime, 'sidecarConnections'>;
+  runtime: Pick<Runtime, 'docker'>;
 }
 
 /** One route of a node's agent, such as that of its trash. */
@@ -47,13 +47,13 @@ export function selectResponseTimeoutMs({ connections }: AgentRoute): number {
 export function findAgentRoute({ plan, runtime }: AgentAccess, node: NodePlan, path: string): AgentRoute | undefined {
   const agent = servicesOf(node).find(({ component }) => component === 'mesos-agent');
   if (!agent) return undefined;
-  if (hasSidecar(node) && runtime.sidecarConnections) {
+  if (hasSidecar(node) && runtime.docker) {
     const container = serviceContainerName(plan.name, node.name, 'host');
     return {
       node: node.name,
       state: 'ready',
       url: `http://${container}${path}`,
-      connections: runtime.sidecarConnections,
+      connections: runtime.docker.sidecarConnections,
     };
   }
   const { host, port } = node.allocation.published['mesos-agent'];

@@ -62,8 +62,8 @@ async function readUnrecordedNodes({ record, runtime }: OpenCluster, options: Re
   };
   const [localNodes, dockerNodes = []] = await Promise.all([
     readLocalNodes({ name: record.name }, options, isUnrecordedFolder),
-    runtime
-      .readAgentVolumes?.(record.name, readDockerNode, options.signal, isUnrecordedVolume)
+    runtime.docker
+      ?.readAgentVolumes(record.name, readDockerNode, options.signal, isUnrecordedVolume)
       .catch((error: unknown) => [createUnreadableNodes(error)]),
   ]);
   const describe = (kind: RuntimeKind) => (data: NodeData) => ({

@@ -3,6 +3,7 @@
 import { fallBackTo } from '#support/ignored-errors';
 import type { ClusterContext } from '../context.ts';
 import { findOtherJobError } from '../daemon/other-job.ts';
+import { loadDockerFeatures } from '../docker-features.ts';
 import { readDockerNode, readLocalNodes } from './inventory.ts';
 import { mayGetFiles, mayHaveTrash, mayHaveVolumes, type NodeData } from './stored-data.ts';
 
@@ -31,5 +32,5 @@ function mayHoldData(nodes: readonly NodeData[]): boolean {
 async function readDockerNodes(context: ClusterContext, name: string): Promise<NodeData[]> {
   const docker = await context.detectDocker({ runtime: 'auto' });
   if (!docker?.available || (await findOtherJobError(context, { name, runtime: 'docker' }))) return [];
-  return (await (await context.runtime('docker')).readAgentVolumes?.(name, readDockerNode, context.signal)) ?? [];
+  return (await loadDockerFeatures(context)).readAgentVolumes(name, readDockerNode, context.signal);
 }

@@ -41,7 +41,7 @@ async function inspectProtections({ cluster, config, env }: ProtectionsInput): P
     return predictMissingProtections(config, docker);
   }
   const { record, runtime } = cluster;
-  const ports = await runtime.inspectPorts?.(record.plan).catch(fallBackTo(undefined));
+  const ports = await runtime.docker?.inspectPorts(record.plan).catch(fallBackTo(undefined));
   return findMissingProtections(record, ports);
 }
 

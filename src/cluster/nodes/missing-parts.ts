@@ -14,7 +14,7 @@ export async function reportMissingParts(
   plan: ClusterPlan,
   mismatch?: DaemonMismatch,
 ): Promise<boolean> {
-  const missing = await runtime.missingParts?.(plan);
+  const missing = await runtime.docker?.missingParts(plan);
   if (!missing) return false;
   const { parts, nodesWithoutData } = missing;
   if (parts.length > 0) progress.note(`recreating missing parts of '${plan.name}': ${parts.join(', ')}`);

@@ -28,7 +28,7 @@ export async function repairMissingParts(
   const movedRecord: PlannedRecord = {
     ...record,
     allocation,
-    dockerDaemon: runtime.daemons?.current,
+    dockerDaemon: runtime.docker?.daemons.current,
     plan: makePlan({ ...record, allocation, isTemporary: isTemporary(record) }),
   };
   await context.records.write(movedRecord);
@@ -37,7 +37,7 @@ export async function repairMissingParts(
 
 /** The daemon is stored before any node starts in it, since the start may be interrupted. */
 async function recordCurrentDaemon({ records }: ClusterContext, cluster: OpenCluster): Promise<OpenCluster> {
-  const dockerDaemon = cluster.runtime.daemons?.current;
+  const dockerDaemon = cluster.runtime.docker?.daemons.current;
   if (dockerDaemon?.resolvedAddress === cluster.record.dockerDaemon?.resolvedAddress) return cluster;
   const record = { ...cluster.record, dockerDaemon };
   await records.write(record);

@@ -25,7 +25,7 @@ export async function startUnits(
   units: readonly UnitPlan[],
   options: { signal: AbortSignal; onStarted?: (unit: UnitPlan) => void },
 ): Promise<void> {
-  const limiter = createLimiter(runtime.startsAtOnce ?? units.length);
+  const limiter = createLimiter(runtime.startsAtOnce);
   let hasFailed = false;
   const start = async (unit: UnitPlan) => {
     if (hasFailed) return;

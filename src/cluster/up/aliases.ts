@@ -22,5 +22,5 @@ export async function storeAliases(run: UpRun, { record, runtime }: OpenCluster)
   await writeFileAtomic(file, text).catch((error: unknown) => {
     throw fileError(error, file);
   });
-  if (run.previous?.plan) await runtime.copyFilesToNodes?.(record.plan);
+  if (run.previous?.plan) await runtime.docker?.copyFilesToNodes(record.plan);
 }

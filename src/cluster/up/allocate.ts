@@ -49,7 +49,7 @@ export async function allocateAddresses(run: UpRun): Promise<AllocatedCluster> {
     record: {
       ...record,
       allocation: await withClusterdTag(run, runtime, allocation),
-      dockerDaemon: runtime.daemons?.current,
+      dockerDaemon: runtime.docker?.daemons.current,
       needsNewAddresses: undefined,
       removedNodeAllocations: findRemovedNodeAllocations(record, allocation),
     },
@@ -62,7 +62,7 @@ async function withClusterdTag({ context, options, record }: UpRun, runtime: Run
   if (!imageSet) return allocation;
   const { config, configFolder, allocation: stored } = record;
   const request = { config, configFolder, imageSet, policy: options.pull ?? 'missing', signal: context.signal };
-  const clusterdTag = stored?.imageSet ? stored.clusterdTag : await runtime.chooseClusterdTag?.(request);
+  const clusterdTag = stored?.imageSet ? stored.clusterdTag : await runtime.docker?.chooseClusterdTag(request);
   return { ...allocation, clusterdTag };
 }
 

@@ -37,5 +37,5 @@ export async function canGainForwarder(context: ClusterContext, record: ClusterR
   const { name, allocation, config } = record;
   if (!allocation || allocation.forwarded) return false;
   const runtime = await context.runtime(record.runtime);
-  return (await runtime.canForwardPorts?.({ name, image: allocation.image }, config.timeouts.up)) ?? false;
+  return (await runtime.docker?.canForwardPorts({ name, image: allocation.image }, config.timeouts.up)) ?? false;
 }

@@ -8,6 +8,7 @@ import type { ClusterConfig } from '../../config/types.ts';
 import type { AgentFolder } from '../../runtime/types.ts';
 import type { ClusterContext } from '../context.ts';
 import { findOtherJobError } from '../daemon/other-job.ts';
+import { loadDockerFeatures } from '../docker-features.ts';
 import { findRemoteEngineError } from './remote-engine.ts';
 import { hasDockerVolumes } from './undo.ts';
 
@@ -21,9 +22,9 @@ export async function hasEarlierUpstreamNodes(context: ClusterContext, loaded: L
   if ((await findRemoteEngineError(context, loaded, undefined)) || !(await hasDockerVolumes(context, name)))
     return false;
   if (await findOtherJobError(context, { name, runtime: 'docker' })) return false;
-  const runtime = await context.runtime('docker');
-  const found = await runtime.readAgentVolumes?.(name, (_, folder) => isUpstreamFolder(folder), context.signal);
-  return found?.includes(true) ?? false;
+  const docker = await loadDockerFeatures(context);
+  const found = await docker.readAgentVolumes(name, (_, folder) => isUpstreamFolder(folder), context.signal);
+  return found.includes(true);
 }
 
 /** Only the embedded agent writes a journal. */

@@ -11,6 +11,7 @@ import {
   readAllowedHosts,
 } from '../../config/isolation.ts';
 import type { ClusterContext } from '../context.ts';
+import { loadDockerFeatures } from '../docker-features.ts';
 import { removeKeepingData } from '../nodes/stop-nodes.ts';
 import { type ClusterRecord, isPlanned } from '../state/record.ts';
 import { measureStop, type UpRun } from './run.ts';
@@ -23,7 +24,7 @@ export async function removeOutdatedNetwork(run: UpRun): Promise<void> {
   const runtime = await context.runtime(previous.runtime);
   const [isPlannedSo, isNetworkSo] = [
     previous.plan?.router !== undefined,
-    await runtime.hasIsolatedNetwork?.(record.name),
+    await runtime.docker?.hasIsolatedNetwork(record.name),
   ];
   if (isPlannedSo === isDesired && (isNetworkSo ?? isDesired) === isDesired) return;
   if (isDesired) {
@@ -55,11 +56,11 @@ export async function assertDataCanBeIsolated(
 
 async function assertCanIsolate(
   context: ClusterContext,
-  { name, runtime, config }: ClusterRecord,
+  { name, config }: ClusterRecord,
   stored: ClusterRecord | undefined,
 ): Promise<void> {
   const options = { existing: { name, image: stored?.allocation?.image }, timeoutSeconds: config.timeouts.up };
-  await (await context.runtime(runtime)).assertCanIsolate?.(config.network, options);
+  await (await loadDockerFeatures(context)).assertCanIsolate(config.network, options);
   context.signal.throwIfAborted();
 }
 

@@ -13,6 +13,7 @@ import type { ClusterConfig } from '../../config/types.ts';
 import { type ClusterContext, connectToCluster } from '../context.ts';
 import { assertInCurrentDaemon } from '../daemon/mismatch.ts';
 import { assertNoOtherJob } from '../daemon/other-job.ts';
+import { loadDockerFeatures } from '../docker-features.ts';
 import { readRecordAfterRemoval } from '../down.ts';
 import { assertSeedIsSupported } from '../nodes/determinism.ts';
 import { recordCheckout } from '../state/checkouts.ts';
@@ -129,12 +130,12 @@ async function createInitialRecord(
   if (!kept) await assertMayUseDaemon(context, record, loaded);
   if (kept || (await hasDataWithoutRecord(context, record))) record.hasData = true;
   if (runtime === 'docker') {
-    const { daemons } = await context.runtime(runtime);
-    if (daemons?.remote) context.progress.note(`Docker is on another machine, at ${daemons.current.address}`);
+    const { daemons } = await loadDockerFeatures(context);
+    if (daemons.remote) context.progress.note(`Docker is on another machine, at ${daemons.current.address}`);
     if (record.hasData && !kept)
       context.progress.note(`Continuing with the apps and data that an earlier cluster '${record.name}' has left`);
     record.marathonPrincipal = record.hasData ? kept?.marathonPrincipal : newMarathonPrincipal;
-    record.dockerDaemon = kept ? kept.dockerDaemon : daemons?.current;
+    record.dockerDaemon = kept ? kept.dockerDaemon : daemons.current;
   }
   if (kept?.wasTemporary) record.wasTemporary = true;
   if (!kept?.allocation) return record;

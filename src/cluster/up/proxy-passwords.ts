@@ -35,7 +35,7 @@ export async function storeProxyPasswords(
   await writeFileAtomic(file, text).catch((error: unknown) => {
     throw fileError(error, file);
   });
-  if (previous?.plan) await runtime.copyFilesToNodes?.(record.plan);
+  if (previous?.plan) await runtime.docker?.copyFilesToNodes(record.plan);
 }
 
 function lacksPassword(proxyUrl: string | undefined): boolean {

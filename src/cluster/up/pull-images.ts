@@ -15,9 +15,9 @@ export async function pullImages(
   policy: PullPolicy = 'missing',
 ): Promise<number> {
   const images = listNeededImages(config, engine, allocation.imageSet ?? 'clusterd', allocation.clusterdTag);
-  if (!runtime.ensureImages || images.length === 0) return 0;
+  if (!runtime.docker || images.length === 0) return 0;
   const startedMs = performance.now();
-  const hasPulled = await runtime.ensureImages({ images, policy, configFolder, progress, signal });
+  const hasPulled = await runtime.docker.ensureImages({ images, policy, configFolder, progress, signal });
   trace('images are available');
   return hasPulled ? (performance.now() - startedMs) / 1000 : 0;
 }

@@ -4,6 +4,7 @@ import { DevclusterError } from '#support/errors';
 import { chooseWording } from '#support/wording';
 import type { LoadedConfig } from '../../config/load.ts';
 import type { ClusterContext } from '../context.ts';
+import { loadDockerFeatures } from '../docker-features.ts';
 import type { ClusterRecord } from '../state/record.ts';
 
 /**
@@ -15,9 +16,9 @@ export async function findRemoteEngineError(
   { config, isDockerOnCommandLine }: Pick<LoadedConfig, 'config' | 'isDockerOnCommandLine'>,
   stored: Pick<ClusterRecord, 'allocation' | 'dockerDaemon'> | undefined,
 ): Promise<DevclusterError | undefined> {
-  const { current, remote } = (await context.runtime('docker')).daemons ?? {};
+  const { current, remote } = (await loadDockerFeatures(context)).daemons;
   if (!remote || remote.isCiService || isDockerOnCommandLine || config.network.publish !== undefined) return undefined;
-  if (stored?.allocation?.isTunneled && stored.dockerDaemon?.address === current?.address) return undefined;
+  if (stored?.allocation?.isTunneled && stored.dockerDaemon?.address === current.address) return undefined;
   const consent = chooseWording({
     cli: 'pass --runtime docker on the command line',
     library: 'set CI=true, and name the engine in DOCKER_HOST',

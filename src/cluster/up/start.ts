@@ -41,11 +41,11 @@ export async function updateRouter(
 ): Promise<void> {
   const { router } = record.plan;
   if (!router) return;
-  const before = previous?.plan?.router && (await runtime.inspectRouter?.(router));
+  const before = previous?.plan?.router && (await runtime.docker?.inspectRouter(router));
   if (before)
     startup.wasRouterOutOfOrder = before.state !== 'running' || String(before.allowed) !== String(router.allowed);
   // A router may also have outlasted its cluster's record.
-  await runtime.updateRouter?.(record.plan);
+  await runtime.docker?.updateRouter(record.plan);
 }
 
 export async function pullMissingImages(

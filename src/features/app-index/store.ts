@@ -33,7 +33,7 @@ export async function storeApps(
   try {
     if (sameJson(apps, await readStoredApps(env, record.name))) return;
     await writeFileAtomic(fileOf(env, record.name), JSON.stringify(apps));
-    await runtime.copyFilesToNodes?.(record.plan);
+    await runtime.docker?.copyFilesToNodes(record.plan);
   } catch (error) {
     publishIgnoredError(error);
   }

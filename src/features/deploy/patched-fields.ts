@@ -39,7 +39,7 @@ export async function recordPatchedFields(
     const current = Object.fromEntries(Object.entries(merged).filter(([, paths]) => paths.length > 0));
     if (sameJson(current, stored)) return;
     await writeFileAtomic(locateRecord(env, cluster.plan.name), JSON.stringify(current));
-    await cluster.runtime.copyFilesToNodes?.(cluster.plan);
+    await cluster.runtime.docker?.copyFilesToNodes(cluster.plan);
   } catch (error) {
     progress.warn(`The console won't show which fields are patched: ${messageOf(error)}`);
   }

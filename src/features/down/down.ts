@@ -117,7 +117,7 @@ async function rescue(
         snapshot,
       });
     if (record && outcome.saved) {
-      const dockerDaemon = (await clusters.runtime(record.runtime)).daemons?.current;
+      const dockerDaemon = (await clusters.runtime(record.runtime)).docker?.daemons.current;
       await clusters.records.write({ ...record, dockerDaemon, phase: 'kept', isSavedForRemoval: true });
     }
     return { ...outcome, keptSecrets };

@@ -96,7 +96,7 @@ function findChangedPrograms({ record, runtime, plan }: Cluster, workloads: read
   if (isOverridden(record.config, 'mesos-agent', 'executor_environment_variables')) return [];
   // Nodes inherit this process's PATH, whatever variables a caller of the library has passed.
   const shellPath = process.env.PATH ?? '';
-  const taskPaths = (runtime.listTaskPaths?.(plan) ?? []).filter((path) => path !== shellPath);
+  const taskPaths = runtime.listTaskPaths(plan).filter((path) => path !== shellPath);
   if (taskPaths.length === 0) return [];
   return workloads
     .filter(({ spec }) => spec.instances > 0)
@@ -145,7 +145,7 @@ async function findMissing(
     return new Set([...names].filter((_, i) => !existence[i]));
   };
   // Where a lookup fails, nothing is reported, since the check must not stop a deployment.
-  const hasNetwork = (name: string) => runtime.hasNetwork?.(name).catch(fallBackTo(true)) ?? true;
+  const hasNetwork = (name: string) => runtime.docker?.hasNetwork(name).catch(fallBackTo(true)) ?? true;
   const hasSecret = (name: string) => openSecretStore(context, record.name).has(name).catch(fallBackTo(true));
   // Nodes in Docker have none of this machine's files.
   const hasFile = (path: string) =>

@@ -21,7 +21,7 @@ export async function renderSampleGroup({
   runtime,
 }: OpenCluster): Promise<GroupInput> {
   const hasUpstreamAgents = plan.nodes.some((node) => hasService(node, 'mesos-agent', 'mesos'));
-  const image = hasUpstreamAgents ? await runtime.samplesImage?.() : undefined;
+  const image = hasUpstreamAgents ? await runtime.docker?.samplesImage() : undefined;
   // The cluster may have been started by a devcluster or Node.js that was moved since.
   const existingOr = (path: string, currentPath: string) =>
     plan.runtime === 'process' && !existsSync(path) ? currentPath : path;

@@ -93,7 +93,7 @@ async function describeFailure(
     readServiceWarnings(subject, test.startedAt),
     summarizeActivity(subject, test.startedAt),
   ]);
-  const loss = subject.runtime.describeLostConnection?.(subject.record.plan);
+  const loss = subject.runtime.docker?.describeLostConnection(subject.record.plan);
   const lines = loss ? [`  ${loss}`] : [];
   if (status.status === 'fulfilled') {
     const nodes = status.value.nodes.map((node) => `${node.name} ${node.state}`).join(', ');

@@ -42,7 +42,7 @@ export async function storeSecrets(
   const sources = Object.fromEntries(Object.entries(sourcesByName).map(([name, source]) => [secretPath(name), source]));
   const environment = { env: context.env, folder, warn: context.progress.warn };
   const { changed, problems } = await storeConfiguredSecrets(store, sources, environment);
-  if (changed.length > 0) await runtime.copyFilesToNodes?.(record.plan);
+  if (changed.length > 0) await runtime.docker?.copyFilesToNodes(record.plan);
   return { sources, store, problems };
 }
 
@@ -57,7 +57,7 @@ export async function copySecretsFrom(
 ): Promise<void> {
   const { length } = await copyMissingSecrets(store, openSecretStore(context, record.name));
   if (length === 0) return;
-  await runtime.copyFilesToNodes?.(record.plan);
+  await runtime.docker?.copyFilesToNodes(record.plan);
   context.progress.note(`Copied ${length === 1 ? '1 secret' : `${length} secrets`} ${origin}.`);
 }
 

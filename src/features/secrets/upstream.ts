@@ -71,5 +71,5 @@ export async function recordAppsWithSecrets(
   const added = ids.filter((id) => !recorded.includes(id));
   if (added.length === 0) return;
   await writeFileAtomic(file, JSON.stringify([...recorded, ...added]));
-  await runtime.copyFilesToNodes?.(plan);
+  await runtime.docker?.copyFilesToNodes(plan);
 }

@@ -83,7 +83,7 @@ export async function startTemporaryCluster(
       onRecordCreated,
     };
     result = await up(clusterContext, options);
-    result.runtime.keepTunnelOpen?.(result.record.plan, removing.signal);
+    result.runtime.docker?.keepTunnelOpen(result.record.plan, removing.signal);
     // A secret that can't be read only stops the deployment of an app that uses it.
     for (const problem of await storeLoadedSecrets(context, result, loaded)) context.progress.warn(problem);
     const endpoints = endpointsByLeaders(result.record.plan, result.leaders);

@@ -11,6 +11,8 @@ import { nodeEnvironment } from '../node-environment.ts';
 import { pinsFileIn, type StatePaths, statePaths } from '../paths.ts';
 import type {
   AllocationRequest,
+  DockerDaemons,
+  DockerFeatures,
   ImageRequest,
   RemovalOptions,
   Runtime,
@@ -69,7 +71,7 @@ export function createDockerRuntime(options: RuntimeOptions): Runtime {
   const runtimeState = createRuntimeState(engine, paths, options.progress);
   return {
     kind: 'docker',
-    daemons: createDaemons(runtimeState, options.env),
+    docker: createFeatures(runtimeState, options.env),
     // Starting a container is much work for an engine, and the first should not be delayed by the last.
     startsAtOnce: Math.max(3, availableParallelism()),
     reserve: (request, stored) => reserve(runtimeState, request, stored),
@@ -83,45 +85,6 @@ export function createDockerRuntime(options: RuntimeOptions): Runtime {
       const { folder } = paths.cluster(plan.name);
       return engine.with((docker) => openDockerFolder(docker, { plan, folder, node, ensureImage, signal }));
     },
-    async readAgentVolumes(cluster, read, signal, isSelected = () => true) {
-      const { readAgentVolumes } = await import('./agent-folder.ts');
-      const ensureImage = () => embeddedImage(runtimeState, { existing: { name: cluster } });
-      const request = { cluster, folder: paths.cluster(cluster).folder, ensureImage, signal, isSelected };
-      return engine.with((docker) => readAgentVolumes(docker, request, read));
-    },
-    missingParts: (plan) => engine.with((docker) => findMissingParts(docker, plan)),
-    seesFolder: (plan, folder) => engine.with((docker) => canMountFolder(docker, plan, folder)),
-    async createOwnVolume(cluster, name) {
-      await engine.with((docker) =>
-        docker.createVolume(describeOwnVolume(cluster, paths.cluster(cluster).folder, name)),
-      );
-    },
-    hasNetwork: (name) => engine.with(async (docker) => (await findNetworks(docker, name)).length > 0),
-    sidecarConnections: createSidecarConnections(engine),
-    samplesImage: () => embeddedImage(runtimeState),
-    ensureImages: (request) => pullImages(runtimeState, options.env, request),
-    async chooseClusterdTag(request) {
-      const { chooseClusterdTag } = await import('./images/clusterd-tag.ts');
-      return engine.with((docker) => chooseClusterdTag(docker, options.env, request));
-    },
-    async copyFilesToNodes(plan, removedSecrets = []) {
-      const secrets = await readUnhashedFiles(paths.cluster(plan.name));
-      await engine.with((docker) => putSecrets(docker, plan, secrets, removedSecrets));
-    },
-    openPorts: (plan, limits) => openClusterPorts(runtimeState, plan, limits),
-    ensureRouter: (plan) => ensureRouter(runtimeState, plan),
-    updateRouter: (plan) => updateExistingRouter(runtimeState, plan),
-    fetchListInForce: (router) => engine.with((docker) => fetchListInForce(docker, router)),
-    inspectRouter: (router) => engine.with((docker) => inspectRouter(docker, router)),
-    assertCanIsolate: async (settings, cluster) =>
-      assertCanIsolate(engine, settings, await embeddedImage(runtimeState, cluster)),
-    hasIsolatedNetwork: (cluster) => engine.with((docker) => hasIsolatedNetwork(docker, cluster)),
-    canForwardPorts: (existing, timeoutSeconds) =>
-      canForwardPorts(engine, existing.name, () => embeddedImage(runtimeState, { existing, timeoutSeconds })),
-    reviveTunnel: (plan, signal) => reviveTunnel(runtimeState, plan, signal),
-    keepTunnelOpen: (plan, signal) => keepTunnelOpen(runtimeState, plan, signal),
-    describeLostConnection: (plan) => describeLostTunnel(paths.cluster(plan.name).folder),
-    inspectPorts: (plan) => inspectClusterPorts(runtimeState, plan),
     start: (plan, unit) => startUnit(runtimeState, plan, unit),
     stop: (plan, node, unit) => engine.with((docker) => stop(docker, paths, plan, node, unit)),
     taskStopper: createTaskStopper(engine),
@@ -134,8 +97,8 @@ export function createDockerRuntime(options: RuntimeOptions): Runtime {
     stopService: (plan, node, component) =>
       engine.with((docker) => controlService(docker, plan, node, component, 'stop')),
     advance: (plan, node, ms) => engine.with((docker) => advanceClock(docker, plan, node, ms)),
+    listTaskPaths: () => [],
     accessNotes: listDockerAccessNotes,
-    readAccessProblems: (plan) => engine.with((docker) => readAccessProblems(docker, plan)),
     inspect: (plan, how) => engine.with((docker) => inspectUnits(docker, plan, how)),
     inspectFailures: (plan) => engine.with((docker) => inspectFailures(docker, plan)),
     watch(plan, onEvent, signal) {
@@ -160,10 +123,54 @@ export function createDockerRuntime(options: RuntimeOptions): Runtime {
   };
 }
 
-function createDaemons(
-  { engine, paths }: DockerRuntimeState,
-  env: RuntimeOptions['env'],
-): NonNullable<Runtime['daemons']> {
+function createFeatures(runtimeState: DockerRuntimeState, env: RuntimeOptions['env']): DockerFeatures {
+  const { engine, paths } = runtimeState;
+  return {
+    daemons: createDaemons(runtimeState, env),
+    async readAgentVolumes(cluster, read, signal, isSelected = () => true) {
+      const { readAgentVolumes } = await import('./agent-folder.ts');
+      const ensureImage = () => embeddedImage(runtimeState, { existing: { name: cluster } });
+      const request = { cluster, folder: paths.cluster(cluster).folder, ensureImage, signal, isSelected };
+      return engine.with((docker) => readAgentVolumes(docker, request, read));
+    },
+    missingParts: (plan) => engine.with((docker) => findMissingParts(docker, plan)),
+    seesFolder: (plan, folder) => engine.with((docker) => canMountFolder(docker, plan, folder)),
+    async createOwnVolume(cluster, name) {
+      await engine.with((docker) =>
+        docker.createVolume(describeOwnVolume(cluster, paths.cluster(cluster).folder, name)),
+      );
+    },
+    hasNetwork: (name) => engine.with(async (docker) => (await findNetworks(docker, name)).length > 0),
+    sidecarConnections: createSidecarConnections(engine),
+    samplesImage: () => embeddedImage(runtimeState),
+    ensureImages: (request) => pullImages(runtimeState, env, request),
+    async chooseClusterdTag(request) {
+      const { chooseClusterdTag } = await import('./images/clusterd-tag.ts');
+      return engine.with((docker) => chooseClusterdTag(docker, env, request));
+    },
+    async copyFilesToNodes(plan, removedSecrets = []) {
+      const secrets = await readUnhashedFiles(paths.cluster(plan.name));
+      await engine.with((docker) => putSecrets(docker, plan, secrets, removedSecrets));
+    },
+    openPorts: (plan, limits) => openClusterPorts(runtimeState, plan, limits),
+    ensureRouter: (plan) => ensureRouter(runtimeState, plan),
+    updateRouter: (plan) => updateExistingRouter(runtimeState, plan),
+    fetchListInForce: (router) => engine.with((docker) => fetchListInForce(docker, router)),
+    inspectRouter: (router) => engine.with((docker) => inspectRouter(docker, router)),
+    assertCanIsolate: async (settings, cluster) =>
+      assertCanIsolate(engine, settings, await embeddedImage(runtimeState, cluster)),
+    hasIsolatedNetwork: (cluster) => engine.with((docker) => hasIsolatedNetwork(docker, cluster)),
+    canForwardPorts: (existing, timeoutSeconds) =>
+      canForwardPorts(engine, existing.name, () => embeddedImage(runtimeState, { existing, timeoutSeconds })),
+    reviveTunnel: (plan, signal) => reviveTunnel(runtimeState, plan, signal),
+    keepTunnelOpen: (plan, signal) => keepTunnelOpen(runtimeState, plan, signal),
+    describeLostConnection: (plan) => describeLostTunnel(paths.cluster(plan.name).folder),
+    inspectPorts: (plan) => inspectClusterPorts(runtimeState, plan),
+    readAccessProblems: (plan) => engine.with((docker) => readAccessProblems(docker, plan)),
+  };
+}
+
+function createDaemons({ engine, paths }: DockerRuntimeState, env: RuntimeOptions['env']): DockerDaemons {
   return {
     current: identifyDaemon(engine.endpoint, env),
     remote: describeRemoteDaemon(engine.endpoint, env),

@@ -60,6 +60,8 @@ export function createProcessRuntime(options: ProcessRuntimeOptions = {}): Runti
   const pathsOf = (plan: ClusterPlan, node: NodePlan) => clusterOf(plan).node(node.name);
   return {
     kind: 'process',
+    docker: undefined,
+    startsAtOnce: Number.POSITIVE_INFINITY,
     reserve: (request, stored) => reserve(paths, program.nodeBinary, options, request, stored),
     readNodeFile: ({ cluster, node, path }) =>
       readFile(join(paths.cluster(cluster).node(node).dataDir, path)).catch(() => undefined),

@@ -24,7 +24,7 @@ import { undoUp } from '../../../src/cluster/up/undo.ts';
 import { up } from '../../../src/cluster/up.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import { skipped } from '../../support/skipped.ts';
-import { type FakeRuntime, fakeProbe, fakeRuntime } from './fakes.ts';
+import { type FakeRuntime, fakeDockerRuntime, fakeProbe, fakeRuntime } from './fakes.ts';
 
 let folder: string;
 let runtime: FakeRuntime;
@@ -264,6 +264,7 @@ it("keeps the data of an unfinished cluster whose volumes can't be listed", asyn
 
 it('deletes nothing in a failed up if Docker fails to list earlier volumes', async () => {
   const error = new DevclusterError('unexpected', 'DOCKER_REFUSED', 'Docker refuses', { details: { status: 500 } });
+  runtime = fakeDockerRuntime();
   runtime.clusters = () => Promise.reject(error);
   runtime.onStart = () => Promise.reject(error);
   const loaded = await loadConfig({ cwd: folder, env: {}, flags: { name: 'test', runtime: 'docker' } });

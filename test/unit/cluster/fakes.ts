@@ -1,10 +1,11 @@
+import { Agent } from 'node:http';
 import type { Component } from '#protocols/devcluster/components';
 import type { probe } from '../../../src/cluster/readiness/probes.ts';
 import type { OtherProgram } from '../../../src/compatibility/node-programs.ts';
 import type { Health } from '../../../src/components/definition.ts';
 import type { ClusterConfig } from '../../../src/config/types.ts';
 import { openLocalFolder } from '../../../src/runtime/process/agent-folder.ts';
-import type { FoundCluster, Runtime, UnitEvent, UnitState } from '../../../src/runtime/types.ts';
+import type { DockerFeatures, FoundCluster, Runtime, UnitEvent, UnitState } from '../../../src/runtime/types.ts';
 import type { Allocation, ClusterPlan, NodeAllocation, NodePlan, ServicePlan } from '../../../src/topology/types.ts';
 import { standardPorts } from '../../../src/topology/types.ts';
 
@@ -61,6 +62,12 @@ export function fakeRuntime(logText = 'the last words'): FakeRuntime {
   };
   const runtime: FakeRuntime = {
     kind: 'process',
+    docker: undefined,
+    startsAtOnce: Number.POSITIVE_INFINITY,
+    taskStopper: { readJournal: async () => undefined, stopTasks: () => Promise.reject(new Error('it has no tasks')) },
+    listTaskPaths: () => [],
+    inspectFailures: async () => [],
+    accessNotes: () => [],
     calls,
     units,
     stopped,
@@ -152,6 +159,44 @@ export function fakeRuntime(logText = 'the last words'): FakeRuntime {
     exec: async () => 0,
   };
   return runtime;
+}
+
+/** Adds the features of a local Docker daemon, in which nothing goes wrong. */
+export function fakeDockerRuntime(features: Partial<DockerFeatures> = {}): FakeRuntime & { docker: DockerFeatures } {
+  const address = 'unix:///nowhere/docker.sock';
+  const docker: DockerFeatures = {
+    daemons: {
+      current: { address, resolvedAddress: address },
+      findOtherJobError: async () => undefined,
+      fetchContent: async () => ({ containers: [], volumes: [] }),
+      probeOther: () => Promise.reject(new Error('there is no other daemon')),
+    },
+    sidecarConnections: new Agent(),
+    readAgentVolumes: async () => [],
+    missingParts: async () => ({ parts: [], nodesWithoutData: [] }),
+    seesFolder: async () => true,
+    hasNetwork: async () => true,
+    samplesImage: async () => 'devcluster/node:test',
+    ensureImages: async () => false,
+    chooseClusterdTag: async () => 'test',
+    fetchListInForce: async ({ allowed }) => allowed,
+    inspectRouter: async ({ allowed }) => ({ name: 'router', state: 'running', allowed }),
+    hasIsolatedNetwork: async () => undefined,
+    canForwardPorts: async () => false,
+    reviveTunnel: async () => false,
+    describeLostConnection: () => undefined,
+    inspectPorts: async () => undefined,
+    readAccessProblems: async () => ({}),
+    async createOwnVolume() {},
+    async openPorts() {},
+    async ensureRouter() {},
+    async updateRouter() {},
+    async assertCanIsolate() {},
+    async copyFilesToNodes() {},
+    keepTunnelOpen() {},
+    ...features,
+  };
+  return Object.assign(fakeRuntime(), { kind: 'docker' as const, docker });
 }
 
 /** Probes that find everything ready except for the given services; the first control node leads everything. */

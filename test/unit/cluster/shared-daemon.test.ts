@@ -34,10 +34,14 @@ async function setUp({ isTemporary = false, hasData = true } = {}) {
   const base = createClusterContext({ env: project.env, progress, signal: new AbortController().signal });
   const context: ClusterContext = {
     ...base,
-    runtime: async (kind) => ({
-      ...(await base.runtime(kind)),
-      readAgentVolumes: async (_cluster, read, signal) => [await read('node-1', openLocalFolder(agentDir, signal))],
-    }),
+    async runtime(kind) {
+      const runtime = await base.runtime(kind);
+      if (runtime.docker)
+        runtime.docker.readAgentVolumes = async (_cluster, read, signal) => [
+          await read('node-1', openLocalFolder(agentDir, signal)),
+        ];
+      return runtime;
+    },
   };
   const recordTemporaryCluster = () =>
     recordCluster(project, 'http://127.0.0.1:0', (record) => {

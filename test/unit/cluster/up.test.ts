@@ -23,10 +23,10 @@ import { reuseRsaKeys } from '../../support/reused-keys.ts';
 import { skipped } from '../../support/skipped.ts';
 import { recordProgress } from '../features/recorded-progress.ts';
 import { createAgentFolder } from './data/cluster-on-disk.ts';
-import { type FakeRuntime, fakeProbe, fakeRuntime } from './fakes.ts';
+import { fakeDockerRuntime, fakeProbe } from './fakes.ts';
 
 let folder: string;
-let runtime: FakeRuntime;
+let runtime: ReturnType<typeof fakeDockerRuntime>;
 let context: ClusterContext;
 const noDocker = {
   available: false as const,
@@ -39,7 +39,7 @@ let notes: string[];
 
 beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), 'devcluster-up-'));
-  runtime = fakeRuntime();
+  runtime = fakeDockerRuntime();
   abort = new AbortController();
   notReady = new Map();
   notes = [];
@@ -55,7 +55,7 @@ beforeEach(async () => {
     },
     progress: { ...noProgress, note: (text) => notes.push(text), warn: (text) => notes.push(text) },
     signal: abort.signal,
-    runtime: async () => runtime,
+    runtime: async (kind) => (kind === 'docker' ? runtime : { ...runtime, kind, docker: undefined }),
     env: {},
     detectDocker: async () => noDocker,
     probe: fakeProbe(() => plan!, notReady),
@@ -81,7 +81,7 @@ function leaveAgentVolume(...files: string[]): void {
   context.detectDocker = async () => ({ available: true, version: '28', traits: {}, images: new Set() }) as never;
   runtime.found = [{ name: 'test', parts: '1 volume', hasVolumes: true }];
   const agentFolder = { readFile: async (path: string) => (files.includes(path) ? Buffer.alloc(0) : undefined) };
-  runtime.readAgentVolumes = async (_cluster, read) => [await read('node-1', agentFolder as never)];
+  runtime.docker.readAgentVolumes = async (_cluster, read) => [await read('node-1', agentFolder as never)];
 }
 
 const slaveInfo = 'meta/slaves/latest/slave.info';
@@ -168,7 +168,7 @@ describe('up', () => {
   });
 
   describe('where a Docker engine answers', () => {
-    const docker = fakeRuntime();
+    const docker = fakeDockerRuntime();
     const engine = { version: '28.5', traits: { arch: 'amd64', cgroups: 'v2' as const }, images: new Set<string>() };
     beforeEach(() => {
       const processes = runtime;
@@ -871,14 +871,16 @@ describe('stop, start and restart', { tags: ['extended'] }, () => {
       config: { ...made.config, components: real },
       configFolder: '/here',
     });
-    runtime.missingParts = async () => ({ parts: ['its network'], nodesWithoutData: [] });
+    context.runtime = async () => runtime;
+    runtime.docker.missingParts = async () => ({ parts: ['its network'], nodesWithoutData: [] });
     runtime.reserve = async () => ({
       ...allocation,
       subnet: '10.2.0.0/24',
       nodes: allocation.nodes.map((node, i) => ({ ...node, address: `10.2.0.${i + 1}` })),
     });
     const fetched: unknown[] = [];
-    runtime.ensureImages = async ({ images, configFolder }) => fetched.push(images[0]?.reference, configFolder) > 0;
+    runtime.docker.ensureImages = async ({ images, configFolder }) =>
+      fetched.push(images[0]?.reference, configFolder) > 0;
     const { record: after } = await start(context, 'test', { wait: false });
     expect(fetched).toEqual(['zookeeper:3.9', '/here']);
     expect(after.plan.nodes.map((node) => node.allocation.address)).toEqual(['10.2.0.1', '10.2.0.2', '10.2.0.3']);
@@ -1115,7 +1117,8 @@ it("keeps the tag of clusterd's image that a cluster was created with", { tags: 
   const { reserve } = runtime;
   const tags = ['first', 'second'];
   runtime.reserve = async (...args) => ({ ...(await reserve(...args)), imageSet: 'clusterd' });
-  runtime.chooseClusterdTag = async () => tags.shift()!;
+  context.runtime = async () => runtime;
+  runtime.docker.chooseClusterdTag = async () => tags.shift()!;
   await bringUp({ nodes: 1 });
   expect((await bringUp()).record.allocation.clusterdTag).toBe('first');
 });
@@ -1124,7 +1127,7 @@ it("keeps the tag `latest` of clusterd's image for a cluster that was stored wit
   const { reserve } = runtime;
   runtime.reserve = async (...args) => ({ ...(await reserve(...args)), imageSet: 'clusterd' });
   await bringUp({ nodes: 1 });
-  runtime.chooseClusterdTag = async () => 'newer';
+  runtime.docker.chooseClusterdTag = async () => 'newer';
   expect((await bringUp()).record.allocation.clusterdTag).toBe('latest');
 });
 
@@ -1153,11 +1156,12 @@ describe("a proxy's password in the agent's env", () => {
     await configure('http://anna:first-word@proxy.test');
     await bringUp({ nodes: 1 });
     expect(await read('cluster.json')).not.toContain('first-word');
-    runtime.copyFilesToNodes = vi.fn(async () => {});
+    context.runtime = async () => runtime;
+    runtime.docker.copyFilesToNodes = vi.fn(async () => {});
     await configure('http://anna:second-word@proxy.test');
     expect((await bringUp()).outcome).toBe('unchanged');
     expect(await read('proxy-passwords.json')).toContain('anna:second-word@');
-    expect(runtime.copyFilesToNodes).toHaveBeenCalledOnce();
+    expect(runtime.docker.copyFilesToNodes).toHaveBeenCalledOnce();
   });
 
   it('survives an `up` with the recorded configuration', async () => {

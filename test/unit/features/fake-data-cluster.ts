@@ -67,7 +67,7 @@ export async function createFakeCluster(apps: object[], ...agents: FakeAgent[]) 
   });
   const cluster = {
     plan: { runtime: 'docker', nodes },
-    runtime: { sidecarConnections },
+    runtime: { docker: { sidecarConnections } },
     record: { config: { budgets: defaultBudgets }, allocation: {} },
   };
   const ownDeployments = trackOwnDeployments(context.cwd, false);

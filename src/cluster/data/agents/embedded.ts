@@ -53,7 +53,7 @@ async function drain(agent: AgentNode, options: DrainOptions): Promise<{ isHung:
 
 /** @returns undefined if no task can be running */
 async function readTaskStops({ runtime, plan, node }: AgentNode): Promise<TaskStop[] | undefined> {
-  const journal = await runtime.taskStopper?.readJournal(plan, node, node.agentDir);
+  const journal = await runtime.taskStopper.readJournal(plan, node, node.agentDir);
   if (journal === undefined) return undefined;
   return planTaskStops(parseJournal(journal).records, readDockerStopMs(node));
 }

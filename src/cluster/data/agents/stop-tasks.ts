@@ -24,7 +24,7 @@ export async function stopTasksAndReport(
   tasks: readonly TaskStop[],
   { progress, keepsContainers = false }: DrainOptions,
 ): Promise<void> {
-  if (tasks.length === 0 || !runtime.taskStopper) return;
+  if (tasks.length === 0) return;
   const volumeTasks = tasks.filter(hasVolume);
   const pending = new Map(volumeTasks.map((task) => [task.id, { ...task, end: Promise.withResolvers<boolean>() }]));
   const warnings = new Set<string>();

@@ -12,5 +12,5 @@ export async function createOwnVolumes({ cluster }: Destination, definitions: De
   if (!cluster || !isTemporary(cluster.record)) return;
   const mounts = definitions.flatMap(allApps).flatMap(({ definition }) => listWritableMounts(definition));
   for (const { source } of mounts.filter(isNamedVolume))
-    await cluster.runtime.createOwnVolume?.(cluster.record.name, source);
+    await cluster.runtime.docker?.createOwnVolume(cluster.record.name, source);
 }

@@ -47,7 +47,7 @@ async function describeHostPaths(
 ): Promise<AppWarning[]> {
   const mountsByPath = new Map(definitions.flatMap(listHostMounts).map((mount) => [mount.path, mount]));
   const warnings = [...mountsByPath.values()].map(async ({ id, path, isInSources }) => {
-    if (isInSources && (await runtime.seesFolder?.(plan, path).catch(() => undefined)) === false)
+    if (isInSources && (await runtime.docker?.seesFolder(plan, path).catch(() => undefined)) === false)
       return {
         app: id,
         text: `${id} won't find your files: the Docker engine can't see ${path}, since it is on another machine or doesn't share that folder`,

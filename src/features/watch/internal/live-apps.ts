@@ -84,7 +84,7 @@ async function isVisibleToDaemon(
 ): Promise<boolean> {
   const known = live.visibleContexts.get(folder);
   if (known !== undefined) return known;
-  const isVisible = await cluster?.runtime.seesFolder?.(cluster.plan, folder).catch(fallBackTo(undefined));
+  const isVisible = await cluster?.runtime.docker?.seesFolder(cluster.plan, folder).catch(fallBackTo(undefined));
   // A check that has failed is repeated at the next save.
   if (isVisible === undefined) return true;
   if (!isVisible && ![...live.visibleContexts.values()].includes(false))

@@ -15,6 +15,7 @@ import type { Diagnosis } from '../../../../src/features/diagnosis/diagnose.ts';
 import type { BringUpResult } from '../../../../src/features/project/up.ts';
 import type { Deployed } from '../../../../src/features/rollout/run-deployment.ts';
 import { startStubServer } from '../../../support/stub-server.ts';
+import { fakeRuntime } from '../../cluster/fakes.ts';
 import { createProject, recordCluster } from '../recorded-cluster.ts';
 
 const style = createStyle(false);
@@ -135,7 +136,7 @@ describe('the summary of `up`', () => {
     record ??= await createRecord('http://127.0.0.1:1');
     const result = {
       record,
-      runtime: {},
+      runtime: fakeRuntime(),
       leaders: {},
       outcome: 'unchanged',
       seconds: 1,

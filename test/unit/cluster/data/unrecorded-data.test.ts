@@ -6,8 +6,8 @@ import { type ClusterContext, createClusterContext } from '../../../../src/clust
 import { mayHaveUnrecordedData } from '../../../../src/cluster/data/unrecorded-data.ts';
 import type { DockerDetection } from '../../../../src/runtime/docker/engine/detect.ts';
 import { openLocalFolder } from '../../../../src/runtime/process/agent-folder.ts';
-import type { Runtime } from '../../../../src/runtime/types.ts';
 import { createProject } from '../../cli/recorded-cluster.ts';
+import { fakeDockerRuntime } from '../fakes.ts';
 
 const rows = { 'volumes/roles/db/db#data#1/rows': 'x' };
 
@@ -21,13 +21,14 @@ async function createCluster(runtime: 'process' | 'docker', files: Record<string
     mkdirSync(dirname(join(agentDir, path)), { recursive: true });
     writeFileSync(join(agentDir, path), content);
   }
-  const docker: Partial<Runtime> = {
+  const dockerRuntime = fakeDockerRuntime({
     readAgentVolumes: async (_cluster, read, signal) => [await read('node-1', openLocalFolder(agentDir, signal))],
-  };
+  });
+  const { docker } = dockerRuntime;
   const context: ClusterContext = {
     ...base,
     detectDocker: async () => ({ available: runtime === 'docker' }) as DockerDetection,
-    runtime: async () => docker as Runtime,
+    runtime: async () => dockerRuntime,
   };
   return { docker, abort, search: () => mayHaveUnrecordedData(context, 'test') };
 }

@@ -5,9 +5,9 @@ import { accessNotesOf } from '../../../../src/cluster/status.ts';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
 import type { RawConfig } from '../../../../src/config/types.ts';
 import { listDockerAccessNotes } from '../../../../src/runtime/docker/access-notes.ts';
-import type { AccessProblems, Inspector } from '../../../../src/runtime/types.ts';
+import type { AccessProblems } from '../../../../src/runtime/types.ts';
 import { makePlan, type PlanInput } from '../../../../src/topology/plan.ts';
-import { makeAllocation } from '../fakes.ts';
+import { fakeDockerRuntime, makeAllocation } from '../fakes.ts';
 
 interface Setup extends Partial<Pick<PlanInput, 'runtime' | 'engine' | 'gate'>> {
   raw?: RawConfig;
@@ -24,10 +24,9 @@ async function report({ raw = {}, forwarded = true, isTunneled, problems = {}, .
   const allocation = { ...makeAllocation(config), subnet: '10.1.0.0/24', forwarded, ...(isTunneled && { isTunneled }) };
   const plan = makePlan({ config, allocation, runtime: 'docker', engine: 'mesos', ...input });
   const record = { config, plan };
-  const runtime: Inspector = {
-    inspect: async () => [],
+  const runtime = fakeDockerRuntime({
     inspectPorts: async () => ({ name: 'forwarder', state: 'running', problems: [], ...problems }),
-  };
+  });
   const checks = await checkProtections({ cluster: { record, runtime }, env: {} });
   return { record, plan, notes: accessNotesOf(record, runtime, problems), checks };
 }

@@ -8,7 +8,7 @@ import { applyDefaults } from '../../../../src/config/defaults.ts';
 import type { LoadedConfig } from '../../../../src/config/load.ts';
 import type { RawConfig } from '../../../../src/config/types.ts';
 import { statePaths } from '../../../../src/runtime/paths.ts';
-import { fakeRuntime, makeAllocation } from '../fakes.ts';
+import { fakeDockerRuntime, makeAllocation } from '../fakes.ts';
 
 const configOf = (raw: RawConfig) => applyDefaults(raw, 'test');
 
@@ -85,7 +85,7 @@ describe('a new cluster', () => {
     ['an upstream cluster', recordOf({}, { runtime: 'docker', engine: 'mesos' }), 'mesos'],
   ])('with `engine: auto` and %s gets the right engine', async (_, stored, engine) => {
     const docker = { available: true, version: '27.1.0', traits: { arch: 'amd64', cgroups: 'v2' } };
-    const parts = { detectDocker: async () => docker, runtime: async () => fakeRuntime() };
+    const parts = { detectDocker: async () => docker, runtime: async () => fakeDockerRuntime() };
     expect((await prepare({ engine: 'auto' }, stored, parts)).record.engine).toBe(engine);
   });
 });

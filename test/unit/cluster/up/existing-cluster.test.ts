@@ -12,19 +12,17 @@ import { makePlan } from '../../../../src/topology/plan.ts';
 import { needsGate } from '../../../../src/topology/services.ts';
 import type { ClusterPlan } from '../../../../src/topology/types.ts';
 import { createProject } from '../../cli/recorded-cluster.ts';
-import { fakeProbe, fakeRuntime } from '../fakes.ts';
+import { fakeDockerRuntime, fakeProbe } from '../fakes.ts';
 
 /** As in Docker, a stored allocation keeps its route. */
 async function createUpstreamCluster({ canForward = true, network = {} as RawConfig['network'] } = {}) {
   const { cwd, env } = await createProject({ 'devcluster.yml': { network } });
   const records = createRecordStore(env);
-  const fake = fakeRuntime();
+  const fake = fakeDockerRuntime({ canForwardPorts: async () => canForward });
   const removals: boolean[] = [];
   const notes: string[] = [];
   const runtime: Runtime = {
     ...fake,
-    kind: 'docker',
-    canForwardPorts: async () => canForward,
     async reserve(request, stored) {
       const forwarded = stored ? stored.forwarded === true : canForward;
       return { ...(await fake.reserve(request, stored)), subnet: '10.9.9.0/24', forwarded };

@@ -16,7 +16,7 @@ import { toRawConfig } from '../../../../src/config/recorded.ts';
 import type { DockerDetection } from '../../../../src/runtime/docker/engine/detect.ts';
 import type { UnitState } from '../../../../src/runtime/types.ts';
 import type { ClusterPlan } from '../../../../src/topology/types.ts';
-import { type FakeRuntime, fakeProbe, fakeRuntime } from '../fakes.ts';
+import { type FakeRuntime, fakeDockerRuntime, fakeProbe } from '../fakes.ts';
 
 const noDocker: DockerDetection = {
   available: false,
@@ -33,7 +33,16 @@ let notes: string[];
 let engine: { isNetworkIsolated?: boolean | undefined; router?: UnitState; allowed?: readonly string[] | undefined };
 
 function createIsolatingRuntime(): FakeRuntime {
-  const base = fakeRuntime();
+  const base = fakeDockerRuntime({
+    async ensureRouter({ router }) {
+      if (router) Object.assign(engine, { router: 'running', allowed: engine.allowed ?? router.allowed });
+    },
+    async updateRouter({ router }) {
+      if (engine.router) Object.assign(engine, { router: 'running', allowed: router!.allowed });
+    },
+    inspectRouter: async ({ allowed }) => ({ name: 'router', state: engine.router ?? 'failed', allowed }),
+    hasIsolatedNetwork: async () => engine.isNetworkIsolated,
+  });
   const { reserve, remove } = base;
   return Object.assign(base, {
     async reserve(request, known) {
@@ -44,14 +53,6 @@ function createIsolatingRuntime(): FakeRuntime {
       engine = {};
       return remove(cluster, options);
     },
-    async ensureRouter({ router }) {
-      if (router) Object.assign(engine, { router: 'running', allowed: engine.allowed ?? router.allowed });
-    },
-    async updateRouter({ router }) {
-      if (engine.router) Object.assign(engine, { router: 'running', allowed: router!.allowed });
-    },
-    inspectRouter: async ({ allowed }) => ({ name: 'router', state: engine.router ?? 'failed', allowed }),
-    hasIsolatedNetwork: async () => engine.isNetworkIsolated,
   } satisfies Partial<FakeRuntime>);
 }
 
@@ -127,7 +128,8 @@ describe('up', () => {
     await bringUp('all');
     if (isKept) await down(context, 'test', { keepData: true, wait: false });
     const before = await context.records.read('test');
-    runtime.assertCanIsolate = () => Promise.reject(new DevclusterError('missing', 'CANNOT_ISOLATE', 'open network'));
+    runtime.docker!.assertCanIsolate = () =>
+      Promise.reject(new DevclusterError('missing', 'CANNOT_ISOLATE', 'open network'));
     await expect(bringUp(undefined)).rejects.toMatchObject(cannotIsolate(/open network/));
     expect([await context.records.read('test'), runtime.calls]).toEqual([before, []]);
   });
@@ -210,7 +212,7 @@ describe('up', () => {
 
   it("keeps the stored list if the router can't take the new one", async () => {
     await bringUp('[db]');
-    runtime.updateRouter = () => Promise.reject(new Error('interrupted'));
+    runtime.docker!.updateRouter = () => Promise.reject(new Error('interrupted'));
     await expect(bringUp('[]')).rejects.toThrow('interrupted');
     expect((await fetchClusterStatus(context, 'test')).router?.allowed).toEqual(['db']);
   });
@@ -234,7 +236,7 @@ describe('up', () => {
   describe("if the router can't start", () => {
     beforeEach(() => {
       const error = new DevclusterError('missing', 'CANNOT_ISOLATE', 'no nftables');
-      runtime.ensureRouter = async ({ router }) => (router ? Promise.reject(error) : undefined);
+      runtime.docker!.ensureRouter = async ({ router }) => (router ? Promise.reject(error) : undefined);
     });
 
     it.each([

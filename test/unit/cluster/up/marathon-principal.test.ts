@@ -13,7 +13,7 @@ import { up } from '../../../../src/cluster/up.ts';
 import { loadConfig } from '../../../../src/config/load.ts';
 import { servicesOf } from '../../../../src/topology/services.ts';
 import type { ClusterPlan } from '../../../../src/topology/types.ts';
-import { fakeProbe, fakeRuntime } from '../fakes.ts';
+import { fakeDockerRuntime, fakeProbe } from '../fakes.ts';
 
 let folder: string;
 let context: ClusterContext;
@@ -21,7 +21,7 @@ let context: ClusterContext;
 beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), 'devcluster-principal-'));
   const records = createRecordStore({ XDG_STATE_HOME: folder });
-  const runtime = { ...fakeRuntime(), kind: 'docker' as const };
+  const runtime = fakeDockerRuntime();
   let plan: ClusterPlan | undefined;
   const write: typeof records.write = (record) => {
     plan = record.plan ?? plan;
@@ -68,7 +68,7 @@ it('keeps the principal when the nodes move to another subnet', async () => {
   await upAndListPrincipals();
   const runtime = await context.runtime('docker');
   const { allocation } = (await context.records.read('test'))!;
-  runtime.missingParts = async () => ({ parts: ['its network'], nodesWithoutData: [] });
+  runtime.docker!.missingParts = async () => ({ parts: ['its network'], nodesWithoutData: [] });
   runtime.reserve = async () => ({ ...allocation!, subnet: '10.2.0.0/24' });
   const { record } = await start(context, 'test', { wait: false });
   expect(record.allocation.subnet).toBe('10.2.0.0/24');

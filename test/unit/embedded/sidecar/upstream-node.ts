@@ -37,7 +37,7 @@ export async function startUpstreamNode() {
   const sidecarConnections = Object.assign(new Agent(), { createConnection: () => connect(port, '127.0.0.1') });
   const units = [{ kind: 'host', sidecar: {}, services: [{ component: 'mesos-agent', engine: 'mesos' }] }];
   const plan = { name: 'demo', runtime: 'docker', nodes: [{ name: 'node-1', units, allocation: {} }] };
-  const cluster = { plan, runtime: { sidecarConnections } } as unknown as AgentAccess;
+  const cluster = { plan, runtime: { docker: { sidecarConnections } } } as unknown as AgentAccess;
   const fetchTrash = async () => (await readTrashes(cluster, trash.closing.signal))[0]!;
   const readRows = (folder: string) => readFileSync(join(folder, 'rows'), 'utf8');
 

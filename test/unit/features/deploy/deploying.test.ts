@@ -84,7 +84,7 @@ describe('the patched fields of a deployment', () => {
     const cluster = {
       plan: { name: 'test', nodes: [] },
       record: { name: 'test', config: {} },
-      runtime: { copyFilesToNodes },
+      runtime: { docker: { copyFilesToNodes } },
     };
     const marathon = { ...emptyState, apps: async () => [], putApp: async () => ({ deploymentId: 'd' }) };
     const destination = buildDestination({ name: 'test', marathon, cluster, ownDeployments: { begin() {} } });

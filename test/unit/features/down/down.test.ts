@@ -20,6 +20,7 @@ import {
   useUpstreamAgents,
   writeFile,
 } from '../../cluster/data/cluster-on-disk.ts';
+import { fakeDockerRuntime } from '../../cluster/fakes.ts';
 
 const otherCheckout = { isShared: true };
 
@@ -34,7 +35,11 @@ async function setUp(edit?: (record: PlannedRecord) => void, responses?: Respons
   const { runtime } = cluster;
   runtime.units.set('node-1', 'running');
   holdTime();
-  const clusters = { ...createClusterContext(context), runtime: async () => runtime };
+  const withDocker = () => ({ ...runtime, docker: fakeDockerRuntime().docker });
+  const clusters = {
+    ...createClusterContext(context),
+    runtime: async (kind: string) => (kind === 'docker' ? withDocker() : runtime),
+  };
   const store = openSnapshotStore(context.env, 'test');
   const { openAgentFolder } = runtime;
   const onTasksStop = vi.fn(async () => {});

@@ -22,7 +22,7 @@ import type { Destination } from '../../../../src/features/targets/destination.t
 import { makePlan } from '../../../../src/topology/plan.ts';
 import { buildDestination } from '../../../support/builders.ts';
 import { buildRequest } from '../../../support/planned-batches.ts';
-import { makeAllocation } from '../../cluster/fakes.ts';
+import { fakeRuntime, makeAllocation } from '../../cluster/fakes.ts';
 import { emptyState } from '../scripted-marathon.ts';
 
 const app = {
@@ -157,7 +157,7 @@ function createCluster(patches: Patch[]): Destination {
   const cluster = {
     record: { name: 'test', config },
     plan: makePlan({ config, allocation: makeAllocation(config), runtime: 'docker', engine: 'embedded' }),
-    runtime: {},
+    runtime: fakeRuntime(),
   };
   const readLocalSettings = async () => ({ patches, apps: [] });
   return buildDestination({ ...createTarget('1.11.0'), cluster, readLocalSettings });

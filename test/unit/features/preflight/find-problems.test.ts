@@ -12,7 +12,7 @@ import { findDeploymentProblems } from '../../../../src/features/preflight/find-
 import { makePlan } from '../../../../src/topology/plan.ts';
 import { buildDestination } from '../../../support/builders.ts';
 import { createRepository } from '../../cli/init-repository.ts';
-import { makeAllocation } from '../../cluster/fakes.ts';
+import { fakeDockerRuntime, fakeRuntime, makeAllocation } from '../../cluster/fakes.ts';
 import { app } from './check.ts';
 
 const served = (id: string, port: number, labels = {}) =>
@@ -26,7 +26,11 @@ async function listWarnings(deployed: object[], running: object[], runtime = 'do
   const config = applyDefaults({ loadBalancer: true, network: { fixedPorts: [80, 7000] } }, 'test');
   const destination = buildDestination({
     marathon: { apps: async () => running, pods: async () => [], group: async (id: string) => ({ id, apps: running }) },
-    cluster: { record: { name: 'test', config }, plan: { runtime, nodes: [], portForwarder: {} }, runtime: {} },
+    cluster: {
+      record: { name: 'test', config },
+      plan: { runtime, nodes: [], portForwarder: {} },
+      runtime: fakeRuntime(),
+    },
   });
   const definitions = { ...toDefinitions('apps.json', deployed as Json), secrets: new Map() };
   const problems = await checkWithPreflight(context, destination, [definitions], async () => {});
@@ -81,7 +85,11 @@ function createDestination(running: object[], raw: RawConfig = {}, record = {}) 
     engine: config.engine as Engine,
   });
   const marathon = { apps: async () => running, pods: async () => [], info: async () => ({ version: '1.8.0' }) };
-  const cluster = { record: { name: 'test', config, ...record }, plan, runtime: { seesFolder: async () => false } };
+  const cluster = {
+    record: { name: 'test', config, ...record },
+    plan,
+    runtime: fakeDockerRuntime({ seesFolder: async () => false }),
+  };
   return buildDestination({ marathon, cluster });
 }
 

@@ -6,6 +6,7 @@ import { toDefinitions } from '../../../../src/features/definitions/definition.t
 import { findProblems } from '../../../../src/features/preflight/find-problems.ts';
 import { formatFindings } from '../../../../src/features/preflight/findings.ts';
 import { buildDestination } from '../../../support/builders.ts';
+import { fakeRuntime } from '../../cluster/fakes.ts';
 import { app, bridged } from './check.ts';
 
 /** The configuration always has an empty list, so that only the plan tells what is in force. */
@@ -14,7 +15,7 @@ async function listWarnings(definition: object, allowed: string[] | undefined): 
   const plan = { runtime: 'docker', nodes: [], portForwarder: {}, ...(allowed && { router: { allowed } }) };
   const destination = buildDestination({
     marathon: { apps: async () => [], pods: async () => [] },
-    cluster: { record: { name: 'test', config }, plan, runtime: {} },
+    cluster: { record: { name: 'test', config }, plan, runtime: fakeRuntime() },
     listProjectApps: async () => [],
   });
   const definitions = toDefinitions('web.json', definition as Json);

@@ -6,6 +6,7 @@ import type { OperationContext } from '../../../../src/features/context.ts';
 import { allApps, toDefinitions } from '../../../../src/features/definitions/definition.ts';
 import { findProblems } from '../../../../src/features/preflight/find-problems.ts';
 import { buildDestination } from '../../../support/builders.ts';
+import { fakeRuntime } from '../../cluster/fakes.ts';
 import { app } from './check.ts';
 
 const aliases = { backend: '/shop/api', 'shop.example.com': '/marathon-lb' };
@@ -27,7 +28,7 @@ async function check(fields: object, fetchApps: () => Promise<object[]> = async 
     cluster: {
       record: { name: 'test', config },
       plan: { runtime: 'docker', nodes: [], portForwarder: {} },
-      runtime: {},
+      runtime: fakeRuntime(),
     },
     listProjectApps,
   });

@@ -19,6 +19,7 @@ import { checkWithPreflight } from '../../../../src/features/loading/check.ts';
 import { formatProblems } from '../../../../src/features/loading/problems.ts';
 import { describeUpdateIssues } from '../../../../src/features/preflight/upstream-issues.ts';
 import { buildDestination } from '../../../support/builders.ts';
+import { fakeRuntime } from '../../cluster/fakes.ts';
 import { consequenceExamples, database, fileExamples, requestExamples } from './upstream-examples.ts';
 
 interface Setup {
@@ -44,7 +45,7 @@ async function listWarnings(
     group: async (id: string) => (id === '/' ? { id, groups } : (groups.find((group) => group.id === id) ?? { id })),
   };
   const cluster = {
-    runtime: {},
+    runtime: fakeRuntime(),
     record: { name: 'test', config: applyDefaults({}, 'test') },
     plan: { runtime: 'docker', nodes: [] },
   };

@@ -13,7 +13,7 @@ import { loadAndStart } from '../../../../src/features/project/load-and-start.ts
 import type { DockerDetection } from '../../../../src/runtime/docker/engine/detect.ts';
 import type { ClusterPlan } from '../../../../src/topology/types.ts';
 import { eventually } from '../../../support/eventually.ts';
-import { fakeProbe, fakeRuntime } from '../../cluster/fakes.ts';
+import { fakeDockerRuntime, fakeProbe } from '../../cluster/fakes.ts';
 import { createScriptedDocker } from '../builds/scripted-docker.ts';
 
 const web = { id: '/web', container: { docker: { image: 'web' } } };
@@ -27,7 +27,7 @@ async function createProject({ app = {}, build = {}, settings = {} } = {}) {
     'devcluster.yml': JSON.stringify({ name: 'test', ...config, ...settings }),
   });
   const env = { XDG_CACHE_HOME: docker.engine, XDG_STATE_HOME: docker.engine };
-  const [runtime, records, interrupt] = [fakeRuntime(), createRecordStore(env), new AbortController()];
+  const [runtime, records, interrupt] = [fakeDockerRuntime(), createRecordStore(env), new AbortController()];
   /** How the steps of the builds have ended. */
   const buildEnds: string[] = [];
   const createStep = (title: string) => {

@@ -13,6 +13,7 @@ import { openSecretStore } from '../../../../src/features/secrets/cluster-secret
 import type { Destination } from '../../../../src/features/targets/destination.ts';
 import { resolveTestEnvironment } from '../../../../src/features/temporary/cluster.ts';
 import { buildDestination } from '../../../support/builders.ts';
+import { fakeRuntime } from '../../cluster/fakes.ts';
 
 let context: OperationContext;
 
@@ -34,7 +35,7 @@ const temporaryCluster = buildDestination({
     group: async () => ({}),
   },
   cluster: {
-    runtime: {},
+    runtime: fakeRuntime(),
     record: { name: 'test', config: applyDefaults({}, 'test') },
     plan: { name: 'test', runtime: 'process', nodes: [] },
   },

@@ -48,10 +48,10 @@ async function selectUnitsToStop(
   data: ClusterData,
   units: readonly UnitStatus[],
 ): Promise<UnitStatus[]> {
-  const failures = units.some(({ state }) => state === 'failed') ? await runtime.inspectFailures?.(record.plan) : [];
+  const failures = units.some(({ state }) => state === 'failed') ? await runtime.inspectFailures(record.plan) : [];
   // Tasks outlive a node host that has crashed.
   const hasCrashed = ({ id, state }: UnitStatus) =>
-    state === 'failed' && !failures?.some(({ unit, cause }) => unit === id && cause === 'killed');
+    state === 'failed' && !failures.some(({ unit, cause }) => unit === id && cause === 'killed');
   const active = units.filter((unit) => unit.state === 'running' || unit.state === 'paused' || hasCrashed(unit));
   return mayHaveVolumes(data.nodes.filter(({ node }) => active.some((unit) => unit.node === node))) ? active : [];
 }
@@ -77,7 +77,10 @@ export async function restartWriters({ context: { env, progress }, cluster, stop
   const start = async () => {
     for (const unit of plan.nodes.flatMap((node) => node.units))
       if (running.some(({ id }) => id === unit.id)) await runtime.start(plan, unit);
-    await runtime.openPorts?.(plan, { timeoutMs: config.timeouts.up * 1000, signal: new AbortController().signal });
+    await runtime.docker?.openPorts(plan, {
+      timeoutMs: config.timeouts.up * 1000,
+      signal: new AbortController().signal,
+    });
   };
   const names = [...new Set(running.map(({ node }) => node))].join(', ');
   if (running.length > 0)

@@ -33,7 +33,7 @@ async function setUp({ isUpstream, isStopped }: { isUpstream: boolean; isStopped
   const { port } = server.server.address() as AddressInfo;
   if (!isUpstream) Object.assign(plan.nodes[0]!.allocation.published['mesos-agent'], { port });
   const sidecarConnections = Object.assign(new Agent(), { createConnection: () => connect(port, '127.0.0.1') });
-  const agent = listAgents({ plan, runtime: { ...cluster.runtime, sidecarConnections } })[0]!;
+  const agent = listAgents({ plan, runtime: { ...cluster.runtime, docker: { sidecarConnections } } })[0]!;
   const damage = () => {
     for (const name of ['volumes', 'trash']) writeFile(join(folder.path, name), 'no folder');
     store.readVolumes = () => Promise.reject(new HttpError(503, 'The agent is unreachable'));

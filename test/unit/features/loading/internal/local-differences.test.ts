@@ -31,7 +31,7 @@ it("names apps whose source the Docker engine doesn't have", async () => {
   const asked: string[] = [];
   const told = (sees: boolean) => {
     const seesFolder = async (_: ClusterPlan, folder: string) => asked.push(folder) > 0 && sees;
-    const runtime = { kind: 'docker', seesFolder } as Partial<Runtime> as Runtime;
+    const runtime = { kind: 'docker', docker: { seesFolder } } as unknown as Runtime;
     return describeLocalDifferences({ plan: { runtime: 'docker' } as ClusterPlan, runtime }, [definitions]);
   };
   expect(await told(true)).toEqual([]);

@@ -14,7 +14,7 @@ function createPlanner({ isVisible }: { isVisible: boolean }) {
     names: new Map(build.map((_, index) => [`build[${index}]`, 'shop:1'])),
   };
   const apps = build.map(({ app }) => ({ id: app, container: { docker: { image: 'shop:1' } } }));
-  const cluster = { runtime: { seesFolder: async () => isVisible } };
+  const cluster = { runtime: { docker: { seesFolder: async () => isVisible } } };
   const planner = { destination: { cluster }, files: { add: vi.fn() }, live: createLiveState() };
   const isolation = { apps: new Map(), attempt: (_errors: unknown, _key: string, work: () => unknown) => work() };
   const loaded = { definitions: [{ apps, groups: [] }], imageSet };

@@ -322,7 +322,7 @@ describe("the router's container", () => {
 
   it("refuses commands while its list isn't the recorded one", async () => {
     const { docker } = await createEngineWithRouter('running', 'current');
-    const runtime = { fetchListInForce: (spec) => fetchListInForce(docker, spec) } as Runtime;
+    const runtime = { docker: { fetchListInForce: (spec) => fetchListInForce(docker, spec) } } as Runtime;
     const check = (recorded: ClusterPlan) =>
       assertRouterHasRecordedList(
         { runtime: async () => runtime },
