@@ -357,6 +357,30 @@ describe('prepare', () => {
     expect(await readLog()).toBe('');
   });
 
+  it("doesn't migrate while a new file may still be the output of a running command", async () => {
+    const { id, parent, write, run, spawn, readLog, readVersion } = createProject();
+    const db = `${id}-db`;
+    const command = `if test -e ../slow; then touch ../running; ${untilReleased}; fi; cat db.json`;
+    write('db.json', defineApp(db, { healthChecks: checkWith(`test -e ${parent}/healthy`) }));
+    write('marathon.json', defineApp(id, { env: { V: '1', CODE: '{{folder}}' }, dependencies: [db] }));
+    const settings = { apps: [{ command }, 'marathon.json'], prepare: [{ app: id, run: 'echo migrated >>../log' }] };
+    write('devcluster.yml', settings);
+    const watch = spawn('deploy', '--watch');
+    onTestFinished(async () => void (watch.child.kill('SIGINT') && (await watch.ended)));
+    await until(async () => (await fetch(`${marathon}/v2/apps${db}`)).ok, Boolean);
+    writeFileSync(join(parent, 'slow'), '');
+    write('devcluster.yml', { ...settings, samples: false });
+    await until(async () => existsSync(join(parent, 'running')), Boolean);
+    writeFileSync(join(parent, 'project/empty.sql'), '');
+    writeFileSync(join(parent, 'healthy'), '');
+    await watch.waitForOutput(`✔ deploy ${db}`);
+    // Another command takes longer than the migration needs to begin.
+    await run('apps');
+    writeFileSync(join(parent, 'released'), '');
+    await until(readVersion, (version) => version === '1');
+    expect(await readLog()).not.toContain('migrated');
+  });
+
   it("keeps its app back if it fails after a save of another app's code", async () => {
     const { id, parent, write, spawn, waitForLog, readVersion } = createProject(`${untilReleased}; exit 1`);
     const [other, code] = [`${id}-other`, join(parent, 'project/other/main.sh')];

@@ -10,6 +10,8 @@ export interface JobWatch {
    * its app is in the set. The app leaves it then, if no job is due, or at a save that may have brought a half-written one.
    */
   requestedIds: Set<string>;
+  /** The changed files that no save has taken over yet. No migration begins meanwhile. */
+  unreadChanges: Set<string>;
   /** The apps whose requested jobs have begun, but haven't succeeded. */
   unfinishedIds: Set<string>;
   /** Is told of each success, with the last line of the jobs' output. */
@@ -28,6 +30,7 @@ export function createJobWatch(warn: (text: string) => void, reportSuccess: JobW
   const readTime = (file: string) => valueOr(() => lstatSync(file).mtimeMs, undefined);
   return {
     requestedIds: new Set(),
+    unreadChanges: new Set(),
     unfinishedIds: new Set(),
     reportSuccess,
     recordRun(app, { folder, before, after }) {

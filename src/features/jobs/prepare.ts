@@ -3,6 +3,7 @@
 // Marathon has no hook before a deployment, so the command builds the job's task from the app's definition.
 
 import { toAbsoluteId } from '#protocols/marathon/definition/path-id';
+import { sleep } from '#support/async/retry';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
 import { runStep, type StepHandle } from '#support/steps/run-steps';
@@ -196,6 +197,7 @@ async function runJobs(run: PrepareRun, step: StepHandle): Promise<Outcome> {
   let lastLine: string | undefined;
   for (const [i, job] of jobs.entries()) {
     if (i === items.findIndex(({ onSave }) => !onSave)) {
+      while (jobWatch?.unreadChanges.size) await sleep(pauses.firstMs, context.signal);
       context.signal.throwIfAborted();
       if (isWithdrawn(run)) {
         step.dismiss();

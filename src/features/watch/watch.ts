@@ -77,6 +77,7 @@ export async function watchDeployment(
       selectWatched: (paths) => selectWatched(watch, paths),
       dropOutput: (paths) => dropCopiedOutput(watch, dropOutputOfBefore(watch.live, paths)),
       runningCommands,
+      unreadChanges: watch.jobs.unreadChanges,
       isRequested: () => isRequested,
       isWritable: (file) =>
         !definitionFiles.has(file) && [...watch.writableFolders].some((folder) => folderContains(folder, file)),

@@ -21,6 +21,8 @@ export interface SaveLoopOptions {
   dropOutput?(files: readonly string[]): string[];
   /** The repository's commands that the current deployment is running. */
   runningCommands: ReadonlySet<string>;
+  /** Gets each changed file until it turns out to be no save. `deploy` removes the files that it is given. */
+  unreadChanges?: Set<string>;
   /** Whether the user has asked for a deployment without a save. Whoever makes that true wakes `files`. */
   isRequested?(): boolean;
   /** Whether a deployment can change this file, through its apps or its build. */
@@ -82,10 +84,14 @@ async function waitForSaves(loop: SaveLoop, deployment: FileChange['deployment']
     const changed = await untilAborted(loop.files.next(pending.size > 0 ? commandPollMs : timeoutMs), loop.signal);
     const moment = { at: performance.now(), deployment: { ...deployment } };
     const sources = selectSources(loop, loop.dropOutput?.(changed) ?? changed);
-    for (const file of sources) if (!pending.has(file)) pending.set(file, { ...moment, file });
+    for (const file of sources) {
+      pending.getOrInsert(file, { ...moment, file });
+      loop.unreadChanges?.add(file);
+    }
     const ready = loop.runningCommands.size > 0 ? await withoutPossibleOutput(loop, sources) : [...pending.keys()];
     for (const file of ready) {
       if (await handleChange(loop, held, pending.get(file)!)) saved.push(file);
+      else loop.unreadChanges?.delete(file);
       pending.delete(file);
     }
     saved.push(...releaseDueFiles(loop, held, moment.at));

@@ -51,6 +51,7 @@ export async function deploySave(context: OperationContext, watch: Watch, files:
   const save = { context: { ...context, progress: report.progress }, watch, decision, report };
   announceDecision(save);
   withdrawMigrations(save);
+  for (const file of files) watch.jobs.unreadChanges.delete(file);
   if (decision.isOnlyLive && listDecidedIds(decision, ({ isOutdated }) => isOutdated).length === 0) return true;
   watch.scheduler.dispatch({ kind: 'saved', saved: decision });
   const prepared = await prepareOrReport(save);

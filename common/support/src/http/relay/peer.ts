@@ -50,7 +50,7 @@ export function createAppPeer(socket: Socket): Peer {
   socket._write = (chunk, encoding, done) => write.call(socket, chunk, encoding, recordError(done));
   socket._writev = (chunks, done) => writev?.call(socket, chunks, recordError(done));
   // An app that closes a connection just before its request arrives sends an end and then a reset. Only a write reveals
-  // that reset, which proves that the request wasn't read.
+  // that reset, by which a proxy recognises an unread request.
   socket.prependOnceListener('end', () => socket.bytesRead === 0 && socket.writable && socket.write(noBytes));
   return peer;
 }
