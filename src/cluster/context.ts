@@ -24,8 +24,11 @@ export interface ClusterContext {
   /** Aborted when the user interrupts the command. */
   signal: AbortSignal;
   runtime(kind: RuntimeKind): Promise<Runtime>;
-  /** Detects the Docker engine, once per command. Resolves with undefined for the runtime `process`. */
-  detectDocker(config: Pick<ClusterConfig, 'runtime'>): Promise<DockerDetection | undefined>;
+  /**
+   * Detects the Docker engine, once per command. Resolves with undefined for the runtime `process`.
+   * @param config is left out by a command that only looks for leftovers, and so waits less for a slow engine
+   */
+  detectDocker(config?: Pick<ClusterConfig, 'runtime'>): Promise<DockerDetection | undefined>;
   /** Checks whether a service is ready. */
   probe: typeof probe;
   /** Whether a node stops without giving more time to its tasks with volumes. The library sets this. */
@@ -46,10 +49,10 @@ export function createClusterContext(options: {
     progress: options.progress,
     signal: options.signal,
     probe,
-    async detectDocker({ runtime }) {
-      if (runtime === 'process') return undefined;
+    async detectDocker(config) {
+      if (config?.runtime === 'process') return undefined;
       const { env, progress, signal } = options;
-      detection ??= detectDocker(env, { runtime, progress, signal });
+      detection ??= detectDocker(env, { isOptional: !config, progress, signal });
       return detection;
     },
     runtime(kind) {

@@ -121,7 +121,7 @@ function hasLocalNodes({ records }: ClusterContext, name: string): boolean {
 }
 
 async function reportSkippedDocker(context: ClusterContext, name: string, options: DownOptions): Promise<void> {
-  if ((await context.detectDocker({ runtime: 'auto' }))?.available !== false) return;
+  if ((await context.detectDocker())?.available !== false) return;
   context.progress.warn(
     adaptCommands`The record of '${name}' was unreadable, and Docker is unavailable. If the cluster ran in Docker, its containers and data are still there: start Docker, and run \`devcluster down -c ${name}\`.`,
   );
@@ -156,7 +156,7 @@ async function removeEverywhere(context: ClusterContext, name: string, keepData:
   // Without a plan, the tasks' own times are unknown.
   const graceMs = keepData ? appGraceMs : undefined;
   await (await context.runtime('process')).remove(name, { keepData, graceMs });
-  const docker = await context.detectDocker({ runtime: 'auto' });
+  const docker = await context.detectDocker();
   if (!docker?.available || (await isLeftToOtherJob(context, { name, runtime: 'docker' }))) return false;
   const runtime = await context.runtime('docker');
   const { containers, volumes } = await (await loadDockerFeatures(context)).daemons.fetchContent(name);

@@ -1,4 +1,4 @@
-// Keeps tasks from starting on a cluster that lacks the `network.allowed` of their file, as after a `git pull`.
+// Keeps tasks from starting on a cluster that lacks the isolation that their file asks for, as after a `git pull`.
 import { DevclusterError } from '#support/errors';
 import { isOpenPipe } from '#support/files/text-file';
 import { fallBackTo } from '#support/ignored-errors';
@@ -8,52 +8,79 @@ import { readNamedFile } from '../config/find.ts';
 import { describeIsolationDifference, isOpenedByVariable } from '../config/isolation.ts';
 import type { ClusterContext } from './context.ts';
 import type { ClusterRecord } from './state/record.ts';
+import { adviseOnRuntime } from './up/runtime-advice.ts';
 
 interface ConfigText {
   path: string;
   text: string;
 }
 
+/** A cluster's record, of whose plan only the router's list counts. */
+export type GuardedCluster = Omit<ClusterRecord, 'plan'> & {
+  plan?: { router?: { allowed: readonly string[] } | undefined } | undefined;
+};
+
+/** What a file says about isolation, as it is written. */
+interface IsolationSettings {
+  path: string;
+  runtime: unknown;
+  allowed: unknown;
+}
+
 /**
- * Reads only `network.allowed` from the file, so that its other errors stop nothing.
+ * Reads only `runtime` and `network.allowed` from the file, so that its other errors stop nothing.
  * @param upCommand the command line that applies this file to the cluster
  * @throws DevclusterError ISOLATION_DIFFERS
  */
 export async function assertListIsInForce(
-  record: ClusterRecord,
+  record: GuardedCluster,
   file: ConfigText | undefined,
   upCommand: string,
   env: Variables,
 ): Promise<void> {
-  const { name, plan } = record;
-  if (!plan || isOpenedByVariable(env)) return;
-  const configured = await readConfiguredList(file);
-  if (configured === undefined && isOpenWithoutConsent(record))
-    throw new DevclusterError(
-      'conflict',
-      'ISOLATION_DIFFERS',
+  const { name, plan, runtime } = record;
+  if (!plan) return;
+  const settings = await readIsolationSettings(file);
+  const refuse = (message: string, hint: string) =>
+    new DevclusterError('conflict', 'ISOLATION_DIFFERS', message, { hint });
+  if (settings && !env.DEVCLUSTER_RUNTIME && runsProcessesWithoutConsent(record, settings))
+    throw refuse(`'${name}' runs local processes, but ${settings.path} asks for Docker`, adviseOnRuntime('process'));
+  if (isOpenedByVariable(env)) return;
+  const isOpen = runtime === 'docker' && !plan.router;
+  if (isOpen && settings?.allowed === undefined && (settings || isOpenWithoutConsent(record)))
+    throw refuse(
       `'${name}' isn't isolated yet, so its apps can reach production`,
-      {
-        hint: `Run \`${upCommand}\` first, which isolates it with its data. To keep it open, set \`network.allowed: all\` in devcluster.yml.`,
-      },
+      `Run \`${upCommand}\` first, which isolates it with its data. To keep it open, set \`network.allowed: all\` in devcluster.yml.`,
     );
+  if (!settings) return;
+  const configured = runtime === 'docker' ? (settings.allowed ?? []) : settings.allowed;
   const difference = describeIsolationDifference(configured, plan.router?.allowed);
-  if (!file || !difference) return;
-  const message = `'${name}' lacks a change of network.allowed: ${file.path} ${difference}`;
-  throw new DevclusterError('conflict', 'ISOLATION_DIFFERS', message, {
-    hint: `Run \`${upCommand}\` first, which applies it.`,
-  });
+  if (difference)
+    throw refuse(
+      `'${name}' lacks a change of network.allowed: ${settings.path} ${difference}`,
+      `Run \`${upCommand}\` first, which applies it.`,
+    );
+}
+
+/** An option or a variable of an earlier `up` counts as consent, and so do a test and another project's file. */
+function runsProcessesWithoutConsent(record: GuardedCluster, settings: IsolationSettings): boolean {
+  const { runtime, config, configFile, overrides, owner, wasTemporary } = record;
+  if (runtime !== 'process' || (settings.runtime ?? 'docker') !== 'docker') return false;
+  return !overrides?.runtime && !owner && !wasTemporary && (config.runtime === 'auto' || configFile === settings.path);
 }
 
 /** Whether a cluster in Docker has no router, although no file has set `allowed: all` for it. */
-function isOpenWithoutConsent({ runtime, plan, config, isOpenedByVariable }: ClusterRecord): boolean {
+export function isOpenWithoutConsent({ runtime, plan, config, isOpenedByVariable }: GuardedCluster): boolean {
   return runtime === 'docker' && !plan?.router && (config.network.allowed !== 'all' || isOpenedByVariable === true);
 }
 
-async function readConfiguredList(file: ConfigText | undefined): Promise<unknown> {
-  if (!file?.text.includes('allowed')) return undefined;
+/** @returns undefined without a file, or if a syntax error hides what it says */
+async function readIsolationSettings(file: ConfigText | undefined): Promise<IsolationSettings | undefined> {
+  if (!file) return undefined;
   const { readYaml } = await import('../config/yaml.ts');
-  return valueAt(readYaml(file.text).asSpelled, ['network', 'allowed']);
+  const { asSpelled, errors } = readYaml(file.text);
+  const [runtime, allowed] = [valueAt(asSpelled, ['runtime']), valueAt(asSpelled, ['network', 'allowed'])];
+  return errors.length > 0 && allowed === undefined ? undefined : { path: file.path, runtime, allowed };
 }
 
 /**
@@ -75,7 +102,7 @@ export async function assertRouterHasRecordedList(
 }
 
 /** Reads the file that the cluster has got its settings from. @returns undefined if there is none, or it is unreadable */
-export async function readRecordedFile({ configFile }: ClusterRecord): Promise<ConfigText | undefined> {
+export async function readRecordedFile({ configFile }: GuardedCluster): Promise<ConfigText | undefined> {
   if (configFile === undefined || isOpenPipe(configFile)) return undefined;
   return readNamedFile(configFile).catch(fallBackTo(undefined));
 }

@@ -42,6 +42,14 @@ export function applyDefaults(raw: RawConfig, defaultName: string): ClusterConfi
   };
 }
 
+/**
+ * Gives a file that names no runtime `docker`, since only Docker isolates. So no project's apps become local processes
+ * because of the machine's state. Without a file, the default is `auto`.
+ */
+export function withProjectRuntime(raw: RawConfig, file: string | undefined): RawConfig {
+  return file === undefined ? raw : { ...raw, runtime: raw.runtime ?? 'docker' };
+}
+
 /** Whether a cluster listens beyond the loopback addresses. */
 export function isPublished({ publish = '127.0.0.1' }: Pick<ClusterConfig['network'], 'publish'>): boolean {
   return !publish.startsWith('127.');

@@ -1,11 +1,20 @@
 // What the setting `network.allowed` means for a cluster. In Docker, a missing key is an empty list, and `all` opens the
 // cluster. Local processes have the user's own network.
 import { parseAllowedHost } from '#protocols/devcluster/allowed-hosts';
+import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
 import type { Variables } from '#support/processes/variables';
-import type { ClusterConfig } from './types.ts';
+import type { ClusterConfig, RuntimeKind } from './types.ts';
 
 type WithNetwork = { network: Pick<ClusterConfig['network'], 'allowed'> };
+
+/** The fields of a cluster's record that say why it is open. */
+interface OpenRecord {
+  runtime: RuntimeKind;
+  config: Pick<ClusterConfig, 'runtime'> & WithNetwork;
+  plan?: { router?: unknown } | undefined;
+  isOpenedByVariable?: boolean | undefined;
+}
 
 /** @returns the list of an isolated cluster, or undefined if its tasks may reach everything */
 export function readAllowedHosts({ network: { allowed } }: WithNetwork): readonly string[] | undefined {
@@ -38,7 +47,7 @@ export function isOpenedByVariable({ DEVCLUSTER_ALLOWED: value }: Variables): bo
 
 /**
  * Compares a file's `network.allowed` with a cluster's. The order, the case and duplicates of entries don't matter.
- * @param configured the value as it is written, which is undefined without the key, and null for an empty one
+ * @param configured the value as it is written, which is null for an empty key
  * @param inForce undefined for a cluster that isn't isolated
  * @returns what the file changes, as the rest of a sentence, or undefined if nothing differs
  */
@@ -71,7 +80,7 @@ function listMissing(entries: readonly string[], others: readonly string[]): str
  */
 export function createIsolationError(cause: string, remedy: string): DevclusterError {
   return new DevclusterError('missing', 'CANNOT_ISOLATE', `The cluster can't be isolated: ${cause}`, {
-    hint: `${remedy}. Or set \`network.allowed: all\` in devcluster.yml, and apps reach everything that this machine reaches, including production.`,
+    hint: `${remedy}. Or set \`network.allowed: all\` in devcluster.yml, or DEVCLUSTER_ALLOWED=all for CI alone, and apps reach everything that this machine reaches, including production.`,
   });
 }
 
@@ -79,6 +88,21 @@ export function createIsolationError(cause: string, remedy: string): DevclusterE
 const maxNamedEntries = 5;
 
 export const unisolatedNote = 'Not isolated: local processes reach everything that this machine reaches.';
+
+/** @returns undefined for a cluster that is isolated, or that has no nodes yet */
+export function describeOpenCluster(record: OpenRecord): string | undefined {
+  const { runtime, config, plan, isOpenedByVariable } = record;
+  if (!plan || plan.router) return undefined;
+  if (runtime === 'process') {
+    const origin = config.runtime === 'process' ? 'The runtime is `process`.' : '`runtime: auto` has chosen them.';
+    return `${unisolatedNote} ${origin}`;
+  }
+  const setting =
+    config.network.allowed === 'all'
+      ? '`network.allowed` is `all`'
+      : adaptCommands("`devcluster up` hasn't isolated the cluster yet");
+  return `Not isolated: apps reach everything that this machine reaches, since ${isOpenedByVariable ? 'DEVCLUSTER_ALLOWED was `all` for the last `up`' : setting}.`;
+}
 
 /** Says in a sentence what the apps of an isolated cluster reach. */
 export function describeIsolation(allowed: readonly string[]): string {

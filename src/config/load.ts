@@ -1,7 +1,7 @@
 import { DevclusterError } from '#support/errors';
 import { resolveUserPath } from '#support/files/text-file';
 import { ownUserName } from '#support/processes/user';
-import { applyDefaults } from './defaults.ts';
+import { applyDefaults, withProjectRuntime } from './defaults.ts';
 import type { ConfigFile } from './file.ts';
 import { findConfigFile, readNamedFile } from './find.ts';
 import { isOpenedByVariable } from './isolation.ts';
@@ -78,7 +78,7 @@ export async function loadConfig(sources: ConfigSources, withoutFile: RawConfig 
   const scope = createScope(sources, locate(sources, file?.path), file?.raw ?? withoutFile);
   const isOpened = isOpenedByVariable(sources.env);
   return {
-    ...completeConfig(isOpened ? withSetting(raw, 'network.allowed', 'all') : raw, scope),
+    ...completeConfig(isOpened ? withSetting(raw, 'network.allowed', 'all') : raw, scope, file?.path),
     ...(isOpened && { isOpenedByVariable: true }),
     scope,
     file: file?.path,
@@ -90,8 +90,12 @@ export async function loadConfig(sources: ConfigSources, withoutFile: RawConfig 
 }
 
 /** Adds the defaults, and adapts the configuration if it is for the worktree's own cluster. */
-function completeConfig(raw: RawConfig, { cluster, worktreeCluster }: Scope): Pick<LoadedConfig, 'config' | 'raw'> {
-  const config = applyDefaults(raw, cluster);
+function completeConfig(
+  raw: RawConfig,
+  { cluster, worktreeCluster }: Scope,
+  file: string | undefined,
+): Pick<LoadedConfig, 'config' | 'raw'> {
+  const config = applyDefaults(withProjectRuntime(raw, file), cluster);
   // An override may name the worktree's own cluster, as after `eval "$(devcluster env)"`.
   if (worktreeCluster?.name !== cluster) return { config, raw };
   return { config: omitExclusiveSettings({ ...config, name: cluster }), raw: { ...raw, name: cluster } };

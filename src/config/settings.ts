@@ -84,12 +84,11 @@ export const settings = {
     choices: ['auto', 'docker', 'process'],
     default: 'auto',
     description:
-      'Whether nodes are Docker containers or local processes. Default: Docker if it is running; from a container, or if an app without an image uses {{folder}}, only if the project needs it',
+      "Whether nodes are Docker containers or local processes. Default: docker. Without a devcluster.yml it is auto, which takes local processes if Docker is stopped, can only be reached through a tunnel, or can't run or isolate the cluster",
     variable: 'DEVCLUSTER_RUNTIME',
     flag: {
       flags: '--runtime <runtime>',
-      summary:
-        'where services run; default: auto, which is docker if Docker is running, except in a container or for an app that runs from {{folder}}',
+      summary: 'where services run; default: docker, or auto without a devcluster.yml',
       commands: ['up', 'run', 'init'],
     },
     isKept: true,

@@ -346,9 +346,9 @@ export interface DockerFeatures {
   openPorts(plan: ClusterPlan, limits: { timeoutMs: number; signal: AbortSignal }): Promise<void>;
   /**
    * Starts the router of an isolated cluster, and resolves once it enforces a list. An existing router keeps its own.
-   * @throws DevclusterError CANNOT_ISOLATE @internal
+   * @throws DevclusterError CANNOT_ISOLATE, DOCKER_TIMEOUT @internal
    */
-  ensureRouter(plan: ClusterPlan): Promise<void>;
+  ensureRouter(plan: ClusterPlan, limits: { timeoutMs: number; signal: AbortSignal }): Promise<void>;
   /** Resolves once an existing router has the plan's list. @throws DevclusterError CANNOT_ISOLATE @internal */
   updateRouter(plan: ClusterPlan): Promise<void>;
   /** Asks the router for its entries of `network.allowed`. @internal */

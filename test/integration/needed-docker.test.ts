@@ -1,4 +1,5 @@
-// What `run` does without Docker when no runtime is named.
+// What `run` and `onboard` do without Docker.
+import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect } from 'vitest';
@@ -7,15 +8,37 @@ import { createHealthChecks } from './health-checks.ts';
 import { bin, type Workspace } from './workspace.ts';
 
 /** Runs a project whose app is printed by a command, which counts its runs in a file. */
-async function runProject(workspace: Workspace, app: object) {
+async function runProject(workspace: Workspace, app: object, runtime = 'auto') {
   const { folder } = workspace;
   await writeFile(join(folder, 'web.json'), JSON.stringify({ id: 'web', cmd: 'exec sleep 1000', ...app }));
   await writeFile(join(folder, 'devcluster.yml'), 'nodes: 1\napps: [{ command: "echo ran >>runs; cat web.json" }]\n');
-  const env = { DEVCLUSTER_RUNTIME: '', DOCKER_HOST: `unix://${join(folder, 'no-engine.sock')}` };
+  const env = { DEVCLUSTER_RUNTIME: runtime, DOCKER_HOST: `unix://${join(folder, 'no-engine.sock')}` };
   return workspace.with({ env }).spawn('run', '--', 'true');
 }
 
-it('runs a project without images as processes, and the command of its apps once', async ({ workspace }) => {
+it.for([
+  [{}, 'No Docker engine answers'],
+  [{ cmd: 'exec {{folder}}/serve' }, "{{folder}} in /web doesn't work in Docker"],
+] as const)('refuses a project without `runtime` whose app has %j', async ([app, cause], { workspace }) => {
+  const { code, stderr } = await runProject(workspace, app, '');
+  expect(code).toBe(3);
+  for (const text of [cause, '`runtime: process`']) expect(stderr).toContain(text);
+});
+
+it('onboards a folder without a file, and leaves the choice of its runtime to the user', async ({ workspace }) => {
+  const env = {
+    DEVCLUSTER_RUNTIME: '',
+    DEVCLUSTER_NODES: '1',
+    DOCKER_HOST: `unix://${join(workspace.folder, 'no.sock')}`,
+  };
+  const { code, stderr } = await workspace.with({ env }).spawn('onboard', '--yes');
+  expect(code, stderr).toBe(0);
+  expect(existsSync(join(workspace.folder, 'devcluster.yml'))).toBe(false);
+});
+
+it('runs a project without images as processes with `auto`, and the command of its apps once', async ({
+  workspace,
+}) => {
   const { code, stderr } = await runProject(workspace, { healthChecks: createHealthChecks() });
   expect(code, stderr).toBe(0);
   expect(stderr).toMatch(/^Using local processes \(.*Docker.*^Not isolated: local processes/ms);
@@ -36,7 +59,7 @@ it('deploys what a command of the apps prints once a named cluster exists', asyn
   for (const id of ['early', 'late'])
     await writeFile(join(folder, `${id}.json`), JSON.stringify({ id, cmd: 'true', instances: 0 }));
   const { stdout, stderr } = await workspace
-    .with({ env: { DEVCLUSTER_RUNTIME: '' } })
+    .with({ env: { DEVCLUSTER_RUNTIME: 'auto' } })
     .spawn('run', '-c', cluster, '--', process.execPath, bin, 'apps', '-c', cluster);
   expect(stdout, stderr).toContain('/late');
 });
@@ -47,7 +70,7 @@ it('runs a command of the apps again if it needs the cluster', async ({ workspac
   await writeFile(join(folder, 'devcluster.yml'), JSON.stringify({ nodes: 1, apps: [{ command }] }));
   await writeFile(join(folder, 'web.json'), JSON.stringify({ id: 'web', cmd: 'true', instances: 0 }));
   const { code, stderr } = await workspace
-    .with({ env: { DEVCLUSTER_RUNTIME: '' } })
+    .with({ env: { DEVCLUSTER_RUNTIME: 'auto' } })
     .spawn('run', '-c', cluster, '--', 'true');
   expect(code, stderr).toBe(0);
 });

@@ -53,7 +53,8 @@ export const errorCodes = {
       "`DEVCLUSTER_NAME` hides the file's `name`, and selects another repository's cluster. Unset it, or use `-c`.",
     CLUSTER_DIFFERS:
       "The configuration asks for a change that the existing cluster can't make without losing its data.",
-    ISOLATION_DIFFERS: "The file's `network.allowed` isn't in force in the cluster, so no task is started. Run `up`.",
+    ISOLATION_DIFFERS:
+      "The file's `network.allowed` or `runtime` isn't in force in the cluster, so no task is started. Run `up`.",
     CLUSTER_LOCKED: 'Another command is changing this cluster. Wait until it has finished.',
     CLUSTER_STOPPED: 'The cluster is stopped, or a test used it after `stop()`.',
     CLUSTER_REMOVED: 'The cluster was removed while this command was using it.',
@@ -98,6 +99,8 @@ export const errorCodes = {
   },
   Docker: {
     NO_DOCKER: "Docker is needed, but isn't installed, isn't running or doesn't respond.",
+    DOCKER_TIMEOUT: 'Docker, or a container that the cluster needs, was too slow. The machine may be busy.',
+    NEEDS_LOCAL_PROCESSES: 'An app without an image uses `{{folder}}`, which only works with `runtime: process`.',
     DOCKER_NO_PERMISSION: "Your user may not use Docker's socket. On Linux, join the group `docker`.",
     DOCKER_TOO_OLD: 'The Docker daemon is older than devcluster supports.',
     DOCKER_NOT_LINUX: "The Docker daemon doesn't run Linux containers.",

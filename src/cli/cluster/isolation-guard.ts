@@ -1,10 +1,14 @@
-// Refuses a command that would start tasks on a cluster whose `network.allowed` isn't that of the configuration file.
+// Refuses a command that would start tasks on a cluster whose isolation isn't that of the configuration file.
 import { adaptCommands } from '#support/command-lines';
 import { fallBackTo } from '#support/ignored-errors';
 import { formatShellLine } from '#support/processes/shell-quoting';
 import type { Variables } from '#support/processes/variables';
-import { assertListIsInForce, assertRouterHasRecordedList, readRecordedFile } from '../../cluster/list-in-force.ts';
-import type { ClusterRecord } from '../../cluster/state/record.ts';
+import {
+  assertListIsInForce,
+  assertRouterHasRecordedList,
+  type GuardedCluster,
+  readRecordedFile,
+} from '../../cluster/list-in-force.ts';
 import { findFile } from '../../config/load.ts';
 import type { CommandContext } from '../table/spec.ts';
 import { configSources } from './configuration.ts';
@@ -29,7 +33,7 @@ export async function assertMayStartTasks(context: CommandContext): Promise<void
 }
 
 /** Outside the project's folder, a plain `up` doesn't read the file, so the hint names it. */
-export async function assertRecordedFileIsInForce(record: ClusterRecord, env: Variables): Promise<void> {
+export async function assertRecordedFileIsInForce(record: GuardedCluster, env: Variables): Promise<void> {
   const file = await readRecordedFile(record);
   const option = file ? ` --config ${formatShellLine([file.path])}` : '';
   await assertListIsInForce(record, file, adaptCommands`devcluster up${option}`, env);

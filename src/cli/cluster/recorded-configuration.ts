@@ -3,9 +3,9 @@ import { basename, dirname } from 'node:path';
 import { valueOr } from '#support/errors';
 import { folderContains } from '#support/files/links';
 import { isOpenPipe } from '#support/files/text-file';
+import { isOpenWithoutConsent } from '../../cluster/list-in-force.ts';
 import { applyStoredOverrides } from '../../cluster/up/stored-overrides.ts';
 import { expandNodes } from '../../config/defaults.ts';
-import { withAllowedHosts } from '../../config/isolation.ts';
 import { type ConfigSources, loadConfig, type ScopedConfig } from '../../config/load.ts';
 import { listChangedSettings, toRawConfig } from '../../config/recorded.ts';
 import type { CommandContext } from '../table/spec.ts';
@@ -25,9 +25,9 @@ export async function loadConfigOrRecorded(context: CommandContext, sources: Con
   if (loaded.file) {
     const folders = [file, loaded.file].map((each) => valueOr(() => realpathSync(dirname(each)), undefined));
     if (!folders[0] || folders[0] === folders[1] || [file, loaded.file].some(isOpenPipe)) return loaded;
-    // The paths of `apps` differ in every clone.
+    // The paths of `apps` differ in every clone, and `up` refuses another runtime.
     const changed = listChangedSettings(record.config, applyStoredOverrides(loaded, record)).filter(
-      (setting) => setting !== 'apps',
+      (setting) => setting !== 'apps' && setting !== 'runtime',
     );
     if (changed.length > 0)
       context.progress.warn(
@@ -44,9 +44,9 @@ export async function loadConfigOrRecorded(context: CommandContext, sources: Con
     const warning = `${file} is gone, so these settings return to their defaults: ${dropped.join(', ')}`;
     return dropped.length > 0 ? { ...loaded, warning } : loaded;
   }
-  // This `up` isolates an open cluster itself, so only a list that the file has got since is refused.
-  const config = withAllowedHosts(record.config, 'all');
-  await assertRecordedFileIsInForce({ ...record, config, isOpenedByVariable: false }, context.env);
+  // This `up` gives such a cluster an empty list, so the file is compared with that.
+  const router = isOpenWithoutConsent(record) ? { allowed: [] } : record.plan?.router;
+  await assertRecordedFileIsInForce({ ...record, plan: record.plan && { router } }, context.env);
   context.progress.note(
     `Using the settings that '${record.name}' got from ${file}; its apps aren't deployed from here.`,
   );

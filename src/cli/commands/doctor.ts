@@ -21,7 +21,8 @@ export async function run(context: Context<'doctor'>, unlisted: readonly string[
   const loaded = await readConfiguration(context).catch(() => undefined);
   // A cluster that can't be opened may still have a record, as after `down --keep-data`.
   const record = loaded ? await readRecordIfIntact(context, loaded.config.name) : cluster?.record;
-  const config = loaded && { ...loaded.config, network: applyStoredOverrides(loaded, record).network };
+  const kept = loaded && applyStoredOverrides(loaded, record);
+  const config = kept && { ...loaded.config, runtime: kept.runtime, network: kept.network };
   const checking = runChecks({
     root: toClusterContext(context).records.paths.root,
     trashBytes: () => measureTrash(context),

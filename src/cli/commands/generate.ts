@@ -52,7 +52,9 @@ export async function run(context: Context<'generate'>): Promise<void> {
 const generators: Readonly<Record<string, (context: Context<'generate'>) => Promise<GeneratedFile>>> = {
   /** The configuration as it would be used, with all defaults. */
   async config(context) {
-    const { config } = await readConfiguration(context);
+    const loaded = await readConfiguration(context);
+    // The output becomes a devcluster.yml, in which nobody has chosen `auto`.
+    const config = { ...loaded.config, runtime: loaded.raw.runtime ?? 'docker' };
     const document = toFileFormat(config, nodeDefaults.ports);
     // In Docker, the default number of task ports can be lower, so the file only states it for local processes.
     const file = config.runtime === 'process' ? document : toFileFormat(config);

@@ -75,7 +75,7 @@ async function chooseSettings(context: Context<'init'>): Promise<InitSettings> {
   const chosenSettings: InitSettings = {
     name: context.globals.cluster ?? toClusterName(basename(context.cwd)),
     nodes: options.nodes ?? settings.nodes.default,
-    runtime: options.runtime ?? settings.runtime.default,
+    runtime: options.runtime ?? 'docker',
     engine: options.engine ?? settings.engine.default,
     samples: options.samples ?? settings.samples.default,
   };
@@ -100,9 +100,8 @@ async function chooseSettings(context: Context<'init'>): Promise<InitSettings> {
       message: 'Where should it run?',
       default: chosenSettings.runtime,
       choices: [
-        { value: 'auto', name: 'auto: in Docker if there is one, else as processes' },
-        { value: 'process', name: 'process: local processes, no Docker needed' },
-        { value: 'docker', name: 'docker: containers' },
+        { value: 'docker', name: 'docker: containers, isolated from production' },
+        { value: 'process', name: 'process: no Docker needed, but apps can reach production' },
       ],
     }),
     engine: await prompts.select<InitSettings['engine']>({

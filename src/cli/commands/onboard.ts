@@ -12,7 +12,7 @@ import type { DeploymentOutcome } from '../../features/rollout/wait.ts';
 import { storeSecrets } from '../../features/secrets/cluster-secrets.ts';
 import { extractSecret } from '../../features/secrets/configured.ts';
 import { configSources, readConfiguration } from '../cluster/configuration.ts';
-import { openCluster } from '../cluster/open-cluster.ts';
+import { openCluster, toClusterContext } from '../cluster/open-cluster.ts';
 import { warnOfOutdatedApps } from '../cluster/outdated-apps.ts';
 import type { Context } from '../commands.ts';
 import { readSecretSources } from '../deploying/destination.ts';
@@ -88,11 +88,25 @@ async function configureProject(onboarding: Onboarding): Promise<void> {
   if (configuration) {
     context.progress.note(`${configuration.path} already exists.`);
     reports.push({ step: 'init', state: 'skipped' });
+  } else if (await wouldChooseForUser(context)) {
+    context.progress.note(
+      adaptCommands(
+        "No devcluster.yml is written, since Docker can't run an isolated cluster here. `devcluster init --runtime process` writes one for local processes.",
+      ),
+    );
+    reports.push({ step: 'init', state: 'skipped' });
   } else if (from || (await confirmOrAssumeYes(context, 'Write a devcluster.yml into this folder?'))) {
     const init = await import('./init.ts');
     const run: StepCommand<object>['run'] = (stepContext) => init.run(stepContext, () => confirmProposals(context));
     await runCommand(onboarding, 'init', { run }, {}, { from, build: from !== undefined });
   } else reports.push({ step: 'init', state: 'skipped' });
+}
+
+/** Without Docker, a file only works with `runtime: process`, which nobody but the user may write. */
+async function wouldChooseForUser(context: Context<'onboard'>): Promise<boolean> {
+  if (context.env.DEVCLUSTER_RUNTIME === 'process' || (canPrompt(context) && !context.globals.yes)) return false;
+  const { canIsolateHere } = await import('../../cluster/up/docker-trial.ts');
+  return !(await canIsolateHere(toClusterContext(context), (await readConfiguration(context)).config));
 }
 
 async function pullUpstreamImages(onboarding: Onboarding): Promise<void> {

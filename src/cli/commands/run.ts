@@ -5,7 +5,7 @@ import { DevclusterError, exitCodes, messageOf } from '#support/errors';
 import type { Variables } from '#support/processes/variables';
 import { describeMissingGate } from '../../cluster/access/protections.ts';
 import type { OpenCluster } from '../../cluster/context.ts';
-import { unisolatedNote } from '../../config/isolation.ts';
+import { describeOpenCluster } from '../../config/isolation.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import { checkClusterName } from '../../config/names.ts';
 import type { Definitions } from '../../features/definitions/definition.ts';
@@ -70,7 +70,8 @@ async function runWithCluster(command: RunContext): Promise<number> {
   const warn = (text: string) => progress.warn(text);
   const gateWarning = describeMissingGate(cluster.record, cluster.accessProblems);
   if (gateWarning) warn(gateWarning);
-  if (cluster.record.runtime === 'process') progress.note(unisolatedNote);
+  const openNote = describeOpenCluster(cluster.record);
+  if (openNote) progress.note(openNote);
   const forwarder = createAppForwarder(cluster, warn);
   let code: number | undefined;
   try {

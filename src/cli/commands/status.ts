@@ -9,6 +9,7 @@ import type { Context } from '../commands.ts';
 import { checkApp, checkCluster } from '../status/check.ts';
 import { withDisk } from '../status/disk.ts';
 import { noteLiveApps } from '../status/live-apps.ts';
+import { readOpenNote } from '../status/open-note.ts';
 import { withRefusals } from '../status/refusals.ts';
 import { describeUnrecordedCluster } from '../status/unrecorded-cluster.ts';
 
@@ -36,7 +37,7 @@ export async function run(context: Context<'status'>): Promise<number> {
   const unrecorded = status.state === 'absent' ? await describeUnrecordedCluster(context, name) : undefined;
   output.result(
     record && output.json ? await withAppUrls(status, record.plan) : status,
-    unrecorded ?? formatStatus(status, output.style),
+    unrecorded ?? formatStatus(status, output.style, await readOpenNote(context, name)),
   );
   if (unrecorded && output.json) context.progress.warn(unrecorded);
   if (status.warning) context.progress.warn(status.warning);

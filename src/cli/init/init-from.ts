@@ -25,7 +25,6 @@ import { printSearchReport } from './search-report.ts';
 type InitContext = CommandContext<{
   build?: boolean | undefined;
   isolate?: boolean | undefined;
-  runtime?: string | undefined;
   acceptProposals?: boolean | undefined;
 }>;
 
@@ -65,7 +64,7 @@ async function proposeAndWrite(
   chosen: InitSettings,
   confirmProposals: () => Promise<boolean>,
 ): Promise<{ document: object; appCount: number; secrets: string[] }> {
-  const { options, globals, progress } = context;
+  const { options, progress } = context;
   const offered = await proposeNewConfig(context, toSources(context, paths), chosen);
   printSearchReport(context, offered.report);
   const summaries = summarizeProposals(offered);
@@ -73,15 +72,10 @@ async function proposeAndWrite(
   const isAcceptable = summaries.some((each) => each.isAcceptable);
   const isAccepted = isAcceptable && (options.acceptProposals === true || (await confirmProposals()));
   const proposal = applyProposals(offered, isAccepted);
-  const { runtime } = await writeProposedConfig(context, proposal, {
-    file,
-    settings: chosen,
-    cluster: globals.cluster,
-    isRuntimeChosen: Boolean(options.runtime) || context.env.DEVCLUSTER_RUNTIME === 'process',
-  });
+  await writeProposedConfig(context, proposal, file, chosen);
   for (const item of listOpenProposals(summaries, isAccepted, basename(file))) progress.warn(item);
   printFindings(context, proposal, basename(file));
-  const { name, nodes, engine } = chosen;
+  const { name, nodes, runtime, engine } = chosen;
   const { apps, appCount } = proposal;
   const proposals = summaries.map(({ title, lines, isAcceptable }) => ({
     title,

@@ -21,7 +21,8 @@ import type { Style } from '../table/spec.ts';
 import { formatTable } from '../terminal/table.ts';
 import type { StatusWithDisk } from './disk.ts';
 
-export function formatStatus(status: StatusWithDisk, style: Style): string {
+/** @param openNote says why the cluster isn't isolated */
+export function formatStatus(status: StatusWithDisk, style: Style, openNote?: string): string {
   if (status.dataKept)
     return adaptCommands`The cluster '${status.name}' is down. Its data is kept: \`devcluster up\` starts it with that.`;
   if (status.state === 'absent')
@@ -52,7 +53,8 @@ export function formatStatus(status: StatusWithDisk, style: Style): string {
   );
   if (endpoints) lines.push(formatEndpoints(endpoints, leaders, style));
   lines.push(...formatAccessNotes(status.accessNotes ?? [], style));
-  if (status.router) lines.push('', style.dim(describeIsolation(status.router.allowed)));
+  const isolationNote = status.router ? describeIsolation(status.router.allowed) : openNote;
+  if (isolationNote) lines.push('', style.dim(isolationNote));
   const counts = [
     formatCount(mesos?.agents, 'agent'),
     formatCount(mesos?.frameworks, 'framework'),

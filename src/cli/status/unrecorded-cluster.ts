@@ -22,7 +22,7 @@ export async function describeUnrecordedCluster(context: CommandContext, name: s
 async function hasUnrecordedVolumes({ env, signal }: CommandContext, name: string): Promise<boolean> {
   const limited = AbortSignal.any([signal, createTimeoutSignal(detectionTimeoutMs)]);
   const context = createClusterContext({ env, progress: noProgress, signal: limited });
-  if ((await context.records.read(name)) || !(await context.detectDocker({ runtime: 'auto' }))?.available) return false;
+  if ((await context.records.read(name)) || !(await context.detectDocker())?.available) return false;
   const { daemons } = await loadDockerFeatures(context);
   if ((await daemons.fetchContent(name)).volumes.length === 0) return false;
   return !(await daemons.findOtherJobError(name));

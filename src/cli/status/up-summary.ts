@@ -2,7 +2,7 @@ import { appComponents, componentTable } from '#protocols/devcluster/components'
 import { adaptCommands } from '#support/command-lines';
 import { accessNotesOf, endpointsByLeaders } from '../../cluster/status.ts';
 import type { UpResult } from '../../cluster/up.ts';
-import { describeIsolation, unisolatedNote } from '../../config/isolation.ts';
+import { describeIsolation, describeOpenCluster } from '../../config/isolation.ts';
 import type { Diagnosis } from '../../features/diagnosis/diagnose.ts';
 import type { BringUpResult } from '../../features/project/up.ts';
 import type { Deployed } from '../../features/rollout/run-deployment.ts';
@@ -37,10 +37,9 @@ export function formatUpSummary(
   const ready = `${style.bold(`Cluster '${record.name}'`)} ${describeOutcome(result, apps.length + removed.length > 0)}`;
   const endpoints = formatEndpoints(endpointsByLeaders(record.plan, leaders), leaders, style);
   const { router } = record.plan;
-  const isolationNote = record.runtime === 'process' ? unisolatedNote : router && describeIsolation(router.allowed);
-  const isolation = isolationNote ? ['', style.dim(isolationNote)] : [];
+  const isolationNote = style.dim(router ? describeIsolation(router.allowed) : (describeOpenCluster(record) ?? ''));
   const accessNotes = formatAccessNotes(accessNotesOf(record, runtime, result.accessProblems), style);
-  const servers = [endpoints, ...accessNotes, ...isolation];
+  const servers = [endpoints, ...accessNotes, '', isolationNote];
   const appTable = formatAppUrls(urls, style, isTerminal ? apps : []);
   const changes = [
     removed.length > 0 ? [formatList('Removed:', removed, style.columns)] : [],
@@ -66,7 +65,8 @@ export function formatUpSummary(
     );
   const appLines = appTable ? [style.bold('Apps:'), appTable] : [];
   // The user has seen the servers and the tips when the cluster started.
-  if (outcome === 'unchanged') return join(appLines, accessNotes.filter(Boolean), ...changes, [ready]);
+  if (outcome === 'unchanged')
+    return join(appLines, accessNotes.filter(Boolean), router ? [] : [isolationNote], ...changes, [ready]);
   return join([...appLines, style.bold('Servers:'), ...servers, ...suggestions], ...changes, [...engine, ready]);
 }
 

@@ -13,6 +13,8 @@ export interface StatusView {
   status: StatusWithDisk;
   /** Undefined if Marathon didn't respond. */
   apps: readonly WorkloadState[] | undefined;
+  /** Says why the cluster isn't isolated. */
+  openNote?: string | undefined;
 }
 
 export interface Screen {
@@ -27,7 +29,7 @@ export interface Screen {
  * running. Lines aren't cut off. If there are more apps than lines, the running ones are only counted.
  */
 export function renderStatusScreen(
-  { status, apps = [] }: StatusView,
+  { status, apps = [], openNote }: StatusView,
   { columns, rows, clean }: Screen,
   style: Style,
 ): string[] {
@@ -37,7 +39,7 @@ export function renderStatusScreen(
       .flatMap((line) => wrapLine(line, columns))
       .flatMap((line) => splitAtEdge(line, columns));
   const { troubles: _, ...statusWithoutDiagnoses } = status;
-  const clusterLines = toWrappedLines(formatStatus(statusWithoutDiagnoses, style));
+  const clusterLines = toWrappedLines(formatStatus(statusWithoutDiagnoses, style, openNote));
   const footerLines = toWrappedLines(style.dim('Ctrl-C ends'));
   const freeRows = rows - clusterLines.length - footerLines.length - 2;
   const allAppLines = toWrappedLines(formatApps(apps, style));

@@ -12,6 +12,7 @@ import type { CommandContext } from '../table/spec.ts';
 import { sanitizeFor } from '../terminal/style.ts';
 import { describeStateChanges, describeStatusChanges } from './changes.ts';
 import { type StatusWithDisk, withDisk } from './disk.ts';
+import { readOpenNote } from './open-note.ts';
 import { withRefusals } from './refusals.ts';
 import { formatStatus } from './text.ts';
 import { renderStatusScreen, type StatusView } from './watch-screen.ts';
@@ -42,7 +43,11 @@ export async function watchStatus(context: CommandContext, name: string): Promis
       throw clusterRemovedError(name);
     }
     hasExisted = status.state !== 'absent';
-    show({ status: await withDisk(context, await withRefusals(context, status)), apps });
+    show({
+      status: await withDisk(context, await withRefusals(context, status)),
+      apps,
+      openNote: await readOpenNote(context, name),
+    });
     await waitForChange();
   }
   return exitCodes.interrupted;
@@ -78,10 +83,10 @@ function roundDelay(delay: QueueItem['delay']): QueueItem['delay'] {
 function createLinePrinter({ output }: CommandContext): (view: StatusView) => void {
   let lastStatus: StatusWithDisk | undefined;
   let lastApps: StatusView['apps'];
-  return ({ status, apps }) => {
+  return ({ status, apps, openNote }) => {
     if (output.json) {
       if (JSON.stringify(lastStatus) !== JSON.stringify(status)) output.event(status, '');
-    } else if (!lastStatus) output.event(status, formatStatus(status, output.style));
+    } else if (!lastStatus) output.event(status, formatStatus(status, output.style, openNote));
     else
       for (const change of [
         ...describeStatusChanges(lastStatus, status),

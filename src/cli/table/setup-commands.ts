@@ -24,7 +24,7 @@ export const setupCommands = [
     options: [
       { flags: '--from <path...>', summary: 'fit the cluster to these Marathon definitions', type: 'list' },
       { flags: '--build', summary: 'with --from: search subfolders, and build the images from their Dockerfiles' },
-      { flags: '--isolate', summary: 'with --from: write `network.allowed` even if apps could run as local processes' },
+      { flags: '--isolate', summary: 'with --from: write `network.allowed`, which is the default in Docker' },
       { flags: '--no-isolate', summary: 'with --from: let apps reach everything, including production' },
       { flags: '--accept-proposals', summary: 'with --from: activate the proposed build steps and catalog entries' },
       ...settingOptions('init'),

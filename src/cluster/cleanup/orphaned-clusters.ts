@@ -160,7 +160,7 @@ export async function removeOrphanedCluster(
  * user's state folder count, so other people's containers and those of `generate compose` are never touched.
  */
 async function findClustersInRuntimes(context: ClusterContext, name?: string): Promise<FoundCluster[]> {
-  const docker = await context.detectDocker({ runtime: 'auto' });
+  const docker = await context.detectDocker();
   const kinds = docker?.available ? (['process', 'docker'] as const) : (['process'] as const);
   const clusters: FoundCluster[] = [];
   for (const kind of kinds) clusters.push(...(await (await context.runtime(kind)).clusters(name)));

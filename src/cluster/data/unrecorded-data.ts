@@ -30,7 +30,7 @@ function mayHoldData(nodes: readonly NodeData[]): boolean {
 }
 
 async function readDockerNodes(context: ClusterContext, name: string): Promise<NodeData[]> {
-  const docker = await context.detectDocker({ runtime: 'auto' });
+  const docker = await context.detectDocker();
   if (!docker?.available || (await findOtherJobError(context, { name, runtime: 'docker' }))) return [];
   return (await loadDockerFeatures(context)).readAgentVolumes(name, readDockerNode, context.signal);
 }

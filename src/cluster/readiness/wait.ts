@@ -64,8 +64,9 @@ export async function startAndWait(
   const awaitedNodes = plan.nodes.filter((node) => options.nodes.some(({ name }) => name === node.name));
   runtime.watch({ ...plan, nodes: awaitedNodes }, readiness.event, stopWaiting.signal);
   const timeoutMs = Math.min(options.serviceTimeoutSeconds, options.timeoutSeconds) * 1000;
-  const portsOpened = runtime.docker?.openPorts(plan, { timeoutMs, signal: stopWaiting.signal });
-  const routerStarted = Promise.resolve(runtime.docker?.ensureRouter(plan));
+  const limits = { timeoutMs, signal: stopWaiting.signal };
+  const portsOpened = runtime.docker?.openPorts(plan, limits);
+  const routerStarted = Promise.resolve(runtime.docker?.ensureRouter(plan, limits));
   const unitsStarted = settleAll([start(runtime), Promise.resolve(portsOpened), routerStarted]).then(() => {});
   readiness.starting(unitsStarted);
   try {

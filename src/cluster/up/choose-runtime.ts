@@ -7,7 +7,9 @@ import { createIsolationError, isIsolated } from '../../config/isolation.ts';
 import { findForbiddenEngineMixes } from '../../config/rules.ts';
 import type { ClusterConfig, Engine, ImageSetName, RuntimeKind } from '../../config/types.ts';
 import type { DockerDetection } from '../../runtime/docker/engine/detect.ts';
+import { isDockerTimeout } from '../../runtime/docker/engine/errors.ts';
 import { localPrograms } from '../../runtime/process/programs.ts';
+import { adviseOnFolderConflict, describeFolderConflict } from './runtime-advice.ts';
 
 export interface RuntimeChoice {
   runtime: RuntimeKind;
@@ -40,6 +42,8 @@ export function chooseRuntimeAndEngine(config: ChoiceSettings, docker: DockerDet
   const prefersProcesses = docker?.available !== true || needsProcesses(config) || avoidsDocker(config, docker);
   const suitsDocker = docker?.available === true && (isIsolated(config) || !prefersProcesses);
   const inDocker = config.runtime === 'docker' || (config.runtime === 'auto' && suitsDocker);
+  // A slow Docker may well be able to isolate the cluster.
+  if (docker?.available === false && isDockerTimeout(docker.error) && !needsProcesses(config)) throw docker.error;
   const choice = inDocker ? chooseInDocker(config, docker) : chooseAsProcess(config, docker);
   assertEnginesAreCompatible(
     config,
@@ -47,6 +51,14 @@ export function chooseRuntimeAndEngine(config: ChoiceSettings, docker: DockerDet
     docker?.available ? chooseSuitableImageSet(docker.traits) : undefined,
   );
   return choice;
+}
+
+/** @throws DevclusterError NEEDS_LOCAL_PROCESSES */
+export function assertDockerSuits({ runtime }: Pick<ClusterConfig, 'runtime'>, needs: RuntimeNeeds): void {
+  if (runtime !== 'docker' || needs.process === undefined) return;
+  throw new DevclusterError('missing', 'NEEDS_LOCAL_PROCESSES', describeFolderConflict(needs.process), {
+    hint: adviseOnFolderConflict(),
+  });
 }
 
 /**

@@ -12,6 +12,7 @@ import type { ClusterPlan } from '../../topology/types.ts';
 import type { ClusterRecord, RegisteredAgents } from '../state/record.ts';
 import { findRejectedChange, type RejectedChange } from './agent-changes.ts';
 import { planExistingAgents } from './agent-flags.ts';
+import { adviseOnRuntime } from './runtime-advice.ts';
 
 /** What `up` has to change in an existing cluster. */
 export interface PlanChanges {
@@ -23,12 +24,33 @@ export interface PlanChanges {
 }
 
 /**
+ * Rejects another runtime for a cluster or its kept data, since each runtime stores its files elsewhere.
+ * @throws DevclusterError CLUSTER_DIFFERS
+ */
+export function assertRuntimeIsKept({ name, runtime }: ClusterRecord, config: Pick<ClusterConfig, 'runtime'>): void {
+  if (config.runtime === 'auto' || config.runtime === runtime) return;
+  const message = describeDifference(
+    name,
+    `the runtime '${runtime}'`,
+    `the configuration asks for '${config.runtime}'`,
+  );
+  throw new DevclusterError('conflict', 'CLUSTER_DIFFERS', message, {
+    hint: adviseOnRuntime(runtime),
+    details: { cluster: name },
+  });
+}
+
+/**
  * Rejects a configuration that changes settings which are fixed for as long as the cluster exists.
  * @throws DevclusterError conflict
  */
 export function assertClusterCanChange(record: ClusterRecord, config: ClusterConfig): void {
-  assertUnchanged(record, config, 'runtime');
-  assertUnchanged(record, config, 'engine');
+  if (config.engine !== 'auto' && config.engine !== record.engine)
+    throw clusterDiffersError(
+      record.name,
+      `the engine '${record.engine}'`,
+      `the configuration asks for '${config.engine}'`,
+    );
   assertSameEngines(record, config);
   // The load balancer keeps no data, so it may come and go. A component that is left out as `newer` didn't exist when
   // the cluster was created, and may be added.
@@ -53,12 +75,11 @@ export function assertClusterCanChange(record: ClusterRecord, config: ClusterCon
 }
 
 /**
- * Rejects a configuration that couldn't use the data that `down --keep-data` has kept. Another runtime stores its files
- * elsewhere, and another engine can't read them.
+ * Rejects a configuration that couldn't use the data that `down --keep-data` has kept. Another engine can't
+ * read it.
  * @throws DevclusterError conflict
  */
 export function assertKeptDataIsUsable(record: ClusterRecord, config: ClusterConfig): void {
-  assertUnchanged(record, config, 'runtime');
   assertSameEngines(record, config);
   // If the last `up` failed, the record's configuration may not be the one with which the data was written.
   if (record.readyInSeconds !== undefined && changesEnsemble(record, config))
@@ -99,12 +120,6 @@ function agentDiffersError(
     );
   const requested = `the configuration has ${after}, so the node's agent would refuse to start: ${reason}`;
   return clusterDiffersError(name, `${before} on ${node}`, requested);
-}
-
-function assertUnchanged(record: ClusterRecord, config: ClusterConfig, setting: 'runtime' | 'engine'): void {
-  const [existing, requested] = [record[setting], config[setting]];
-  if (requested !== 'auto' && requested !== existing)
-    throw clusterDiffersError(record.name, `the ${setting} '${existing}'`, `the configuration asks for '${requested}'`);
 }
 
 /** The embedded ZooKeeper only opens its data with the same server id, in an ensemble of the same size. */

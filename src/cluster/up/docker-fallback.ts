@@ -9,17 +9,20 @@ import { chooseRuntimeAndEngine } from './choose-runtime.ts';
 import type { UpRun } from './run.ts';
 
 /** A cluster may not fall back if it has existed before, or if its settings or its project need Docker. */
-export function canFallBack({ record, previous, existing, needs, options: { loaded } }: UpRun): boolean {
-  const isChosen = record.runtime === 'docker' && record.config.runtime === 'auto';
-  const isNew = !previous && existing === 'nothing';
-  return isChosen && isNew && needs.docker === undefined && canRunWithoutDocker(loaded.config);
+export function canFallBack(run: UpRun): boolean {
+  return run.record.config.runtime === 'auto' && couldRunAsProcesses(run);
 }
 
-/** Some daemons only refuse the nodes' containers, which is too late to fall back. The hint then names the way out. */
+function couldRunAsProcesses({ record, previous, existing, needs, options: { loaded } }: UpRun): boolean {
+  const isNew = record.runtime === 'docker' && !previous && existing === 'nothing';
+  return isNew && needs.docker === undefined && canRunWithoutDocker({ ...loaded.config, runtime: 'auto' });
+}
+
+/** Names local processes as a way out if Docker has refused a cluster that didn't fall back to them. */
 export function withFallbackHint(error: unknown, run: UpRun): unknown {
-  const isRefusal = error instanceof DevclusterError && error.code === 'DOCKER_REFUSED';
-  if (!isRefusal || !canFallBack(run)) return error;
-  const hint = `Use ${formatRuntimeOption('process')} for a cluster that needs no Docker. ${error.hint ?? ''}`.trim();
+  const isRefusal = error instanceof DevclusterError && ['DOCKER_REFUSED', 'CANNOT_ISOLATE'].includes(error.code);
+  if (!isRefusal || !couldRunAsProcesses(run)) return error;
+  const hint = `${error.hint ?? ''} Use ${formatRuntimeOption('process')} for a cluster that needs no Docker.`.trim();
   return Object.assign(error, { hint });
 }
 
@@ -32,6 +35,11 @@ export function canRunWithoutDocker(config: ClusterConfig): boolean {
   );
 }
 
+/** Docker has responded before, so `NO_DOCKER` may only mean that it is overloaded. */
+export function isDockerUnable({ kind, code }: DevclusterError): boolean {
+  return (kind === 'missing' && code !== 'NO_DOCKER') || code === 'DOCKER_REFUSED';
+}
+
 /**
  * Removes the new cluster if Docker had no addresses or no working image for it, or couldn't isolate it.
  * @returns a context in which Docker counts as unavailable, or undefined if `up` must fail with the error
@@ -40,8 +48,7 @@ export async function prepareFallback(run: UpRun, error: unknown): Promise<Clust
   const { context, record } = run;
   if (!(error instanceof DevclusterError) || !canFallBack(run)) return undefined;
   const isAllocated = (await context.records.read(record.name).catch(fallBackTo(undefined)))?.allocation !== undefined;
-  const isDockerAtFault = error.kind === 'missing' || error.code === 'DOCKER_REFUSED';
-  if (isAllocated ? error.code !== 'CANNOT_ISOLATE' : !isDockerAtFault) return undefined;
+  if (isAllocated ? error.code !== 'CANNOT_ISOLATE' : !isDockerUnable(error)) return undefined;
   await (await context.runtime('docker'))
     .remove(record.name, { keepData: false })
     .catch(() =>

@@ -21,11 +21,12 @@ import { assertSameOwner } from '../state/owner.ts';
 import { type ClusterRecord, isPlanned, newRecord, type RegisteredAgents } from '../state/record.ts';
 import { findRegisteredAgents } from './agent-flags.ts';
 import { chooseGate } from './choose-gate.ts';
-import { chooseRuntimeAndEngine, type RuntimeNeeds } from './choose-runtime.ts';
+import { assertDockerSuits, chooseRuntimeAndEngine, type RuntimeNeeds } from './choose-runtime.ts';
 import {
   assertAgentsCanRecover,
   assertClusterCanChange,
   assertKeptDataIsUsable,
+  assertRuntimeIsKept,
   NeedsRecreationError,
 } from './config-changes.ts';
 import { createEarlierLocalNodesError, hasEarlierLocalNodes } from './earlier-local-nodes.ts';
@@ -55,7 +56,8 @@ export async function prepareRun(context: ClusterContext, options: UpOptions): P
   if (isPlanned(previous)) await connectToCluster(context, previous);
   const registeredAgents = storedRecord && (await validateChange(storedRecord, config));
   if (storedRecord) await assertMayUseDaemon(context, { ...storedRecord, config }, loaded, storedRecord);
-  const needs = (!storedRecord && config.runtime === 'auto' && (await options.findNeeds?.())) || {};
+  const needs = (config.runtime !== 'process' && (await options.findNeeds?.())) || {};
+  assertDockerSuits(config, needs);
 
   const base = previous ?? (await createInitialRecord(context, config, keptRecord, loaded, needs));
   const closedConfig = base.runtime === 'docker' ? withDefaultIsolation(config) : config;
@@ -100,6 +102,7 @@ async function assertMayUseDaemon(
 /** @returns the flags with which the agents have registered @throws DevclusterError CLUSTER_DIFFERS */
 async function validateChange(stored: ClusterRecord, config: ClusterConfig): Promise<RegisteredAgents | undefined> {
   if (stored.runtime === 'process' && isIsolated(config)) throw createProcessClusterError(stored.name);
+  assertRuntimeIsKept(stored, config);
   try {
     if (stored.phase === 'kept') assertKeptDataIsUsable(stored, config);
     else assertClusterCanChange(stored, config);

@@ -1,7 +1,7 @@
 // A Docker engine on another machine may be production's, so a cluster only goes there if the user has asked for that.
 
 import { DevclusterError } from '#support/errors';
-import { chooseWording } from '#support/wording';
+import { chooseWording, formatRuntimeOption } from '#support/wording';
 import type { LoadedConfig } from '../../config/load.ts';
 import type { ClusterContext } from '../context.ts';
 import { loadDockerFeatures } from '../docker-features.ts';
@@ -28,7 +28,7 @@ export async function findRemoteEngineError(
     'REMOTE_ENGINE',
     `The Docker engine is on another machine (${remote.host}), which may be production's`,
     {
-      hint: `To start the cluster there, ${consent}. Otherwise choose a Docker engine on this machine (DOCKER_HOST, \`docker context use\`).`,
+      hint: `To start the cluster there, ${consent}. Otherwise choose a Docker engine on this machine (DOCKER_HOST, \`docker context use\`), or use ${formatRuntimeOption('process')}.`,
     },
   );
 }

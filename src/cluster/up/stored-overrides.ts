@@ -1,4 +1,4 @@
-import { applyDefaults } from '../../config/defaults.ts';
+import { applyDefaults, withProjectRuntime } from '../../config/defaults.ts';
 import type { LoadedConfig } from '../../config/load.ts';
 import type { ClusterConfig } from '../../config/types.ts';
 import { omitExclusiveSettings } from '../../config/worktrees.ts';
@@ -11,7 +11,8 @@ import type { ClusterRecord } from '../state/record.ts';
 export function applyStoredOverrides(loaded: LoadedConfig, stored: ClusterRecord | undefined): ClusterConfig {
   if (!stored) return loaded.config;
   const configured = Object.fromEntries(Object.entries(loaded.raw).filter(([, value]) => value !== undefined));
-  const merged = stored.overrides && applyDefaults({ ...stored.overrides, ...configured }, loaded.config.name);
+  const raw = withProjectRuntime({ ...stored.overrides, ...configured }, loaded.file);
+  const merged = stored.overrides && applyDefaults(raw, loaded.config.name);
   const config = merged && stored.worktreeOf ? omitExclusiveSettings(merged) : (merged ?? loaded.config);
   return { ...config, network: { ...config.network, allowed: resolveAllowedHosts(loaded, stored) } };
 }

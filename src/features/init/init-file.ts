@@ -17,7 +17,7 @@ export const worktreesComment = '# worktrees: separate # gives each linked git w
  * they would otherwise also apply to `run`, which has other defaults.
  */
 export function formatInitFile(chosen: InitSettings): string {
-  const line = (key: Exclude<keyof InitSettings, 'name'>) =>
+  const line = (key: Exclude<keyof InitSettings, 'name' | 'runtime'>) =>
     `${chosen[key] === settings[key].default ? '# ' : ''}${key}: ${chosen[key]}`;
   return `# The cluster of this folder; \`devcluster up\` makes it. Every key may be left out.
 version: 1
@@ -27,8 +27,8 @@ ${worktreesComment}
 # How many nodes; or a list of them, each with name, cpus, mem, disk, attributes, ports.
 ${line('nodes')}
 
-# Where services run: docker (containers), process (local processes, no Docker needed), or auto.
-${line('runtime')}
+# Where services run: docker (isolated containers), or process (local processes, which can reach production).
+runtime: ${chosen.runtime}
 # Server implementation: mesos (the upstream programs), embedded (devcluster's own), or auto.
 ${line('engine')}
 # Timeouts and intervals: development, or production (the upstream programs' own).

@@ -4,7 +4,6 @@ import { dirname, join, relative, resolve } from 'node:path';
 import { DevclusterError } from '#support/errors';
 import { isOpenPipe } from '#support/files/text-file';
 import { fallBackTo } from '#support/ignored-errors';
-import { createRecordStore } from '../../cluster/state/record.ts';
 import { applyDefaults } from '../../config/defaults.ts';
 import { parseConfigFile } from '../../config/file.ts';
 import { loadConfig } from '../../config/load.ts';
@@ -52,14 +51,6 @@ export interface InitProposal extends ConfigProposal {
   report: SearchReport;
 }
 
-interface WriteOptions {
-  file: string;
-  settings: InitSettings;
-  /** The cluster that the user has named, if any. */
-  cluster: string | undefined;
-  isRuntimeChosen: boolean;
-}
-
 /** Proposes a configuration with which the definitions run unchanged. */
 export function proposeNewConfig(
   context: OperationContext,
@@ -94,23 +85,17 @@ export async function proposeAdditions(
 
 /**
  * Writes a proposal as a new configuration file.
- * @returns the file's runtime, which is Docker if images are built and nothing else decides it
  * @throws DevclusterError usage if devcluster couldn't load the file
  */
 export async function writeProposedConfig(
-  { cwd, env }: OperationContext,
+  { cwd }: OperationContext,
   proposal: InitProposal,
-  { file, settings: chosen, cluster, isRuntimeChosen }: WriteOptions,
-): Promise<Pick<InitSettings, 'runtime'>> {
-  // `up` would refuse to move a cluster of local processes.
-  const record = await createRecordStore(env)
-    .read(cluster ?? (env.DEVCLUSTER_NAME || chosen.name))
-    .catch(fallBackTo(undefined));
-  const needsDocker = proposal.build.length > 0 && !isRuntimeChosen && record?.plan?.runtime !== 'process';
-  const text = formatFile(proposal, chosen, needsDocker);
+  file: string,
+  chosen: InitSettings,
+): Promise<void> {
+  const text = formatFile(proposal, chosen);
   assertLoadable(file, text, cwd);
   await writeFile(file, text);
-  return { runtime: needsDocker ? 'docker' : chosen.runtime };
 }
 
 /** Without `build`, the paths mean what they mean to `deploy`, and the repository is searched only if that fails. */
@@ -156,13 +141,9 @@ async function searchAndPropose(
   };
 }
 
-function formatFile(
-  proposal: InitProposal,
-  { name, nodes, runtime, engine }: InitSettings,
-  needsDocker: boolean,
-): string {
-  const options = Object.entries({ runtime, engine, ...(!proposal.nodes && { nodes }) })
-    .filter(([key, value]) => value !== settings[key as 'runtime' | 'engine' | 'nodes'].default)
+function formatFile(proposal: InitProposal, { name, nodes, runtime, engine }: InitSettings): string {
+  const options = Object.entries({ engine, ...(!proposal.nodes && { nodes }) })
+    .filter(([key, value]) => value !== settings[key as 'engine' | 'nodes'].default)
     .map(([key, value]) => `${key}: ${value}`);
   const lines = [
     '# The cluster on which these definitions run unchanged. Of this file, only `strict` applies to `--target`.',
@@ -173,7 +154,7 @@ function formatFile(
     proposal.violations.length > 0 ? lenientSetting : `# ${lenientSetting}`,
     ...(proposal.allowed ? [] : [isolateComment]),
     'samples: false',
-    ...(needsDocker ? ['runtime: docker # for build'] : []),
+    `runtime: ${runtime}`,
     ...options,
     ...formatBuild(proposal.build),
     ...(proposal.build.length > 0 ? liveExample : []),

@@ -23,7 +23,7 @@ export async function assertNoContainersNeeded(
   const record = config && (await createRecordStore(env).read(config.name));
   // A cluster keeps its runtime, but a temporary one is removed after this error.
   const mustBeReplaced = !config || (record?.runtime === 'process' && !record.owner);
-  const docker = config?.runtime === 'process' ? undefined : await detectDocker(env, { signal });
+  const docker = config?.runtime === 'process' ? undefined : await detectDocker(env, { isOptional: true, signal });
   if (docker?.available === false) {
     const { hint = 'Check it (docker version).', cause } = docker.error as Partial<DevclusterError>;
     const state = ['ENOENT', 'ECONNREFUSED'].includes(systemCode(cause) ?? '') ? "isn't running" : "can't be used";

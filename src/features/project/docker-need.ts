@@ -27,8 +27,9 @@ export async function findDockerNeed(
   if (!loaded) return undefined;
   const config = applyStoredOverrides(loaded, record);
   if (isIsolated(config)) return '`network.allowed`';
-  if (!canRunWithoutDocker(config)) return config.runtime === 'docker' ? '`runtime: docker`' : 'the upstream programs';
-  return (await findImageUse(context, config)) ?? findEntryNeedingDocker(context, config.catalog);
+  if (!canRunWithoutDocker({ ...config, runtime: 'auto' })) return 'the upstream programs';
+  const need = (await findImageUse(context, config)) ?? (await findEntryNeedingDocker(context, config.catalog));
+  return need ?? (config.runtime === 'docker' ? 'isolation, unless it has `runtime: process`' : undefined);
 }
 
 async function findImageUse({ cwd, env }: OperationContext, config: ClusterConfig): Promise<string | undefined> {

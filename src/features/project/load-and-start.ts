@@ -4,7 +4,9 @@
 import { DevclusterError } from '#support/errors';
 import { type ClusterContext, createClusterContext } from '../../cluster/context.ts';
 import { chooseRuntimeAndEngine, wouldTunnel } from '../../cluster/up/choose-runtime.ts';
+import { assertRuntimeIsKept } from '../../cluster/up/config-changes.ts';
 import { findRemoteEngineError } from '../../cluster/up/remote-engine.ts';
+import { applyStoredOverrides } from '../../cluster/up/stored-overrides.ts';
 import { type UpOptions, type UpResult, up } from '../../cluster/up.ts';
 import { resolveEngine } from '../../config/defaults.ts';
 import type { OperationContext } from '../context.ts';
@@ -45,15 +47,17 @@ async function loadConfiguredProject(
   { loaded, selection }: LoadAndStartOptions,
   startEarly: ProjectOptions['onAccepted'],
 ): Promise<Project | undefined> {
-  const { config, file } = loaded;
+  const { file } = loaded;
   // Recorded settings only repair the nodes: this folder and this shell aren't the project's.
-  if (loaded.isRecorded || config.apps.length + config.catalog.length === 0) return undefined;
+  if (loaded.isRecorded || loaded.config.apps.length + loaded.config.catalog.length === 0) return undefined;
+  const stored = await clusterContext.records.read(loaded.config.name);
+  const config = { ...loaded.config, runtime: applyStoredOverrides(loaded, stored).runtime };
+  if (stored) assertRuntimeIsKept(stored, config);
   const { loadProject } = await import('./project.ts');
   const load = (containers: boolean, onAccepted?: ProjectOptions['onAccepted']) =>
     loadProject(context, config, { apps: config.apps, configFile: file, containers, selection, onAccepted });
   if (config.apps.length === 0) return load(false);
   const docker = await clusterContext.detectDocker(config);
-  const stored = await clusterContext.records.read(config.name);
   // The settings of single components may only fit the engine that an existing cluster has.
   const engine = docker?.available ? resolveEngine(config, stored?.engine) : config.engine;
   // The question is where the apps would run if they had images.

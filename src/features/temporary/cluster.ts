@@ -103,13 +103,14 @@ async function prepareRuntimeChoice(
   firstApps: FirstApps,
   commandOutputs: CommandOutputs,
 ): Promise<{ loaded: LoadedConfig; needs: RuntimeNeeds }> {
-  const { raw, config } = requested;
+  const { raw, config, file } = requested;
   const existing = await records.read(config.name);
   // The preview also rejects an unknown id, before anything is started.
-  const needsPreview = !existing && (config.runtime === 'auto' || firstApps.onlyApps !== undefined);
+  const needsPreview = !existing && (config.runtime !== 'process' || firstApps.onlyApps !== undefined);
   const needs = needsPreview ? await findProjectNeeds(context, requested, firstApps, commandOutputs) : {};
   // A command can read a cluster whose name the user has chosen, so it must run again once that cluster exists.
   if (!isGeneratedName(config.name)) commandOutputs.clear();
+  if (file !== undefined) return { loaded: requested, needs };
   const runtime = raw.runtime ?? existing?.config.runtime ?? chooseTemporaryRuntime(requested, needs);
   return { loaded: { ...requested, raw: { ...raw, runtime }, config: { ...config, runtime } }, needs };
 }

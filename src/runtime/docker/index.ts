@@ -153,7 +153,7 @@ function createFeatures(runtimeState: DockerRuntimeState, env: RuntimeOptions['e
       await engine.with((docker) => putSecrets(docker, plan, secrets, removedSecrets));
     },
     openPorts: (plan, limits) => openClusterPorts(runtimeState, plan, limits),
-    ensureRouter: (plan) => ensureRouter(runtimeState, plan),
+    ensureRouter: (plan, limits) => ensureRouter(runtimeState, plan, limits),
     updateRouter: (plan) => updateExistingRouter(runtimeState, plan),
     fetchListInForce: (router) => engine.with((docker) => fetchListInForce(docker, router)),
     inspectRouter: (router) => engine.with((docker) => inspectRouter(docker, router)),

@@ -14,7 +14,7 @@ import type { ImageOptions } from './images/embedded-image.ts';
 import { ensureEmbeddedImage } from './images/ensure-embedded.ts';
 import { inspectContainer } from './inspect-container.ts';
 import { type Holder, startContainer, stopForGood, stopOrphanedTasks } from './lifecycle.ts';
-import { routerContainer, startRouter, updateRouter } from './network/router.ts';
+import { type RouterLimits, routerContainer, startRouter, updateRouter } from './network/router.ts';
 import { fillProgramsVolume } from './programs.ts';
 import { readUnhashedFiles } from './secrets.ts';
 
@@ -113,11 +113,17 @@ export async function startUnit(runtimeState: DockerRuntimeState, plan: ClusterP
  * Resolves once the list of an isolated cluster is in force.
  * @throws DevclusterError CANNOT_ISOLATE
  */
-export async function ensureRouter(runtimeState: DockerRuntimeState, plan: ClusterPlan): Promise<void> {
+export async function ensureRouter(
+  runtimeState: DockerRuntimeState,
+  plan: ClusterPlan,
+  limits?: RouterLimits,
+): Promise<void> {
   const { router } = plan;
   if (!router) return;
   runtimeState.routerStart ??= createContainerContext(runtimeState, plan)
-    .then((context) => runtimeState.engine.with((docker) => startRouter(docker, routerContainer(context, router))))
+    .then((context) =>
+      runtimeState.engine.with((docker) => startRouter(docker, routerContainer(context, router), limits)),
+    )
     .finally(() => {
       runtimeState.routerStart = undefined;
     });

@@ -60,7 +60,7 @@ async function startDaemon(socketPath: string, state: DaemonState): Promise<stri
 
 /** Records a cluster in the daemon at a.sock, which was reached by link.sock, and makes b.sock the current one. */
 async function switchDaemons(recorded: DaemonState, current: DaemonState, fields: Partial<ClusterRecord> = {}) {
-  const project = await createProject();
+  const project = await createProject({ 'devcluster.yml': { name: 'test', nodes: 1, network: { allowed: 'all' } } });
   const pathOf = (name: string) => join(project.env.HOME, `${name}.sock`);
   const methods = await startDaemon(pathOf('a'), recorded);
   const currentMethods = await startDaemon(pathOf('b'), current);

@@ -42,7 +42,7 @@ afterEach(() => rm(folder, { recursive: true, force: true }));
 const recordFile = (name: string) => join(folder, 'devcluster', name, 'cluster.json');
 
 async function upWith(configuration: string): Promise<void> {
-  await writeFile(join(folder, 'devcluster.yml'), configuration);
+  await writeFile(join(folder, 'devcluster.yml'), `runtime: process\n${configuration}`);
   const loaded = await loadConfig({ cwd: folder, env: {}, flags: { name: 'test' } });
   await up(context, { loaded, keepFailed: false, wait: false });
 }

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { chown, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -63,8 +64,11 @@ beforeEach(async () => {
 });
 afterEach(() => rm(folder, { recursive: true, force: true }));
 
+/** Without a file, `auto` chooses local processes here. */
+const runtimeOfFile = () => (existsSync(join(folder, 'devcluster.yml')) ? { runtime: 'process' } : {});
+
 async function bringUp(flags: ConfigSources['flags'] = {}, options: Partial<UpOptions> = {}) {
-  const loaded = await loadConfig({ cwd: folder, env: {}, flags: { name: 'test', ...flags } });
+  const loaded = await loadConfig({ cwd: folder, env: {}, flags: { name: 'test', ...runtimeOfFile(), ...flags } });
   return up(context, { loaded, keepFailed: false, wait: false, ...options });
 }
 
@@ -121,7 +125,7 @@ describe('up', () => {
     leaveAgentVolume(slaveInfo);
     const components = { 'mesos-master': { engine: 'mesos' }, 'mesos-agent': { engine: 'mesos' } };
     await writeFile(join(folder, 'devcluster.yml'), JSON.stringify({ components }));
-    await bringUp({ nodes: 1 });
+    await bringUp({ nodes: 1, runtime: 'docker' });
     expect(await record()).toMatchObject({ engine: 'embedded' });
   });
 

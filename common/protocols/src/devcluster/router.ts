@@ -70,7 +70,11 @@ export interface RouterStatus {
   settings?: RouterSettings;
   /** Why the list can't be enforced, as a clause. */
   problem?: string;
+  /** What the problem is due to, if that is known. */
+  cause?: RouterProblemCause | undefined;
 }
+
+export type RouterProblemCause = 'perl' | 'gateway' | 'kernel';
 
 /** The port of the router's HTTP server, which only the cluster's own containers reach. It opens once the list is in force. */
 export const routerPort = 8124;

@@ -16,15 +16,15 @@ import { readProgramSpec } from '../program-spec.ts';
 import { openJournal } from './journal.ts';
 import { connectToKernel } from './kernel.ts';
 import { createRefusalLog } from './refusals.ts';
-import { startRouter } from './router.ts';
+import { RouterProblem, startRouter } from './router.ts';
 import { readSettingsInForce, watchRequests, writeSettingsInForce } from './settings-files.ts';
 
 function printStatus(status: RouterStatus): void {
   writeSync(2, `${JSON.stringify(status)}\n`);
 }
 
-function giveUp(problem: string): never {
-  printStatus({ problem });
+function giveUp(problem: string, cause: RouterStatus['cause']): never {
+  printStatus({ problem, cause });
   process.exit(1);
 }
 
@@ -35,7 +35,7 @@ async function runRouter(args: readonly string[]): Promise<void> {
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => process.exit(0));
   const log = createLogger(createLogStream(1).write, 'router');
   const scope = createScope();
-  const kernel = connectToKernel(scope, () => giveUp("Perl doesn't run in the nodes' image"));
+  const kernel = connectToKernel(scope, () => giveUp("Perl doesn't run in the nodes' image", 'perl'));
   const { settingsFolder } = spec;
   const first = { ...spec, ...(settingsFolder && readSettingsInForce(settingsFolder)) };
   const journal = openJournal(spec.journalFile, bootId() ?? '');
@@ -55,4 +55,6 @@ async function runRouter(args: readonly string[]): Promise<void> {
   }
 }
 
-runRouter(process.argv.slice(2)).catch((error) => giveUp(messageOf(error)));
+runRouter(process.argv.slice(2)).catch((error) =>
+  giveUp(messageOf(error), error instanceof RouterProblem ? error.dueTo : undefined),
+);

@@ -3,7 +3,12 @@
 // Docker makes the auxiliary address `DefaultGatewayIPv4` every container's default route, but doesn't document that,
 // and Podman ignores it. So the router first checks its own default route, and tasks only start once its port is open.
 import { readFileSync } from 'node:fs';
-import { hostGatewayName, type RouterSettings, type RouterSpec } from '#protocols/devcluster/router';
+import {
+  hostGatewayName,
+  type RouterProblemCause,
+  type RouterSettings,
+  type RouterSpec,
+} from '#protocols/devcluster/router';
 import type { Scope } from '#support/async/scope';
 import { messageOf } from '#support/errors';
 import type { Logger } from '#support/logging/logger';
@@ -34,11 +39,21 @@ export interface Router {
 const expiryIntervalMs = 60_000;
 const journalIntervalMs = 1000;
 
-/** @throws an error whose message says, as a clause, why the list can't be enforced */
+/** Its message says, as a clause, why the list can't be enforced. */
+export class RouterProblem extends Error {
+  readonly dueTo: RouterProblemCause;
+
+  constructor(message: string, dueTo: RouterProblemCause) {
+    super(message);
+    this.dueTo = dueTo;
+  }
+}
+
+/** @throws RouterProblem */
 export async function startRouter(spec: RouterSpec, dependencies: RouterDependencies): Promise<Router> {
   const { kernel, journal, refusals, readFile = (path) => readFileSync(path, 'utf8') } = dependencies;
   const route = checkDefaultRoute(readFile('/proc/net/route'), spec.gateway);
-  if ('problem' in route) throw new Error(route.problem);
+  if ('problem' in route) throw new RouterProblem(route.problem, 'gateway');
   const hostGateway = findHostGateway(readFile('/etc/hosts'));
   const firewall = createFirewall((transaction) => kernel.send('netfilter', transaction), journal.earlier);
   const setNameservers = createDnsProxies(spec.address, firewall, dependencies);
@@ -82,6 +97,6 @@ function findHostGateway(hostsFile: string): string[] {
 
 function explainFailure(what: string): (error: unknown) => never {
   return (error) => {
-    throw new Error(`the kernel of Docker's machine refuses ${what}: ${messageOf(error)}`);
+    throw new RouterProblem(`the kernel of Docker's machine refuses ${what}: ${messageOf(error)}`, 'kernel');
   };
 }

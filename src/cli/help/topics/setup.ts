@@ -26,7 +26,7 @@ export const setupTopics = {
     },
     notes: [
       '--yes replaces an existing file. If you keep the file, `init --from` prints what to add to it.',
-      'Unless the project gets local processes, --from writes `network.allowed`, with the hosts of `fetch`.',
+      'For Docker, --from writes `network.allowed`, with the hosts of `fetch`.',
       '--build also finds templates and their variables. It builds nothing yet, since images are built when the ' +
         'apps are deployed. It proposes build steps and catalog entries as comments, which --accept-proposals ' +
         "activates and --yes doesn't.",

@@ -4,6 +4,7 @@ import { DevclusterError } from '#support/errors';
 import { fallBackTo } from '#support/ignored-errors';
 import { noProgress } from '#support/logging/progress';
 import { mapStrings } from '#support/values/map-strings';
+import { adviseOnFolderConflict, describeFolderConflict } from '../../../cluster/up/runtime-advice.ts';
 import { isIsolated } from '../../../config/isolation.ts';
 import type { Build, ClusterConfig, Patch } from '../../../config/types.ts';
 import type { OperationContext } from '../../context.ts';
@@ -157,8 +158,11 @@ async function proposeForDefinitions(
     toDefinitions(path, patchDocument(document, configured.patches ?? [])),
   );
   const needs = { docker: describeImageNeed(templates), process: describeFolderNeed(templates) };
-  const config = await withExpectedList(context, configured, needs, isolate);
-  const needsDocker = config.runtime === 'docker' || isIsolated(config) || needs.docker !== undefined;
+  const config = withExpectedList(context.env, configured, isolate);
+  const inDocker = config.runtime === 'docker' && context.env.DEVCLUSTER_RUNTIME !== 'process';
+  if (inDocker && needs.process)
+    context.progress.warn(`${describeFolderConflict(needs.process)}.\n  ${adviseOnFolderConflict()}`);
+  const needsDocker = inDocker || isIsolated(config) || needs.docker !== undefined;
   const missing = { ...needed, files: new Set([...needed.files].filter((path) => needsDocker || !existsSync(path))) };
   const withoutWarnings = { ...context, progress: noProgress };
   const masked = await Promise.all(files.map((file) => renderOffline(withoutWarnings, hideShellValues(file), config)));

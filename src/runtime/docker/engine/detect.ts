@@ -4,10 +4,11 @@ import { withDeadline } from '#support/async/deadline';
 import { untilAborted } from '#support/async/promises';
 import { messageOf } from '#support/errors';
 import { noProgress, type Progress } from '#support/logging/progress';
+import { formatRuntimeOption } from '#support/wording';
 import { type EngineTraits, readCgroupVersion } from '../../../components/image-sets.ts';
 import { describeEndpoint, type EngineEndpoint } from './endpoint.ts';
 import { busyEngineMs, type DockerEngine, openEngine } from './engine.ts';
-import { DockerUnavailableError, engineError } from './errors.ts';
+import { createDockerTimeout, engineError } from './errors.ts';
 
 /** The state of this user's Docker engine. */
 export type DockerDetection =
@@ -17,8 +18,8 @@ export type DockerDetection =
   | { available: false; reason: string; error: unknown };
 
 export interface DetectDockerOptions {
-  /** With `auto`, the command can do without Docker. */
-  runtime?: 'auto' | 'docker';
+  /** Whether the command can do without Docker, and so waits less for it. */
+  isOptional?: boolean | undefined;
   progress?: Progress;
   /** Ends the wait for a slow engine. */
   signal?: AbortSignal;
@@ -36,11 +37,11 @@ export async function detectDocker(
   env: Readonly<Record<string, string | undefined>>,
   options: DetectDockerOptions = {},
 ): Promise<DockerDetection> {
-  const { runtime = 'auto', signal } = options;
+  const { isOptional, signal } = options;
   try {
     // The requests get no timeout of their own, since the client would report it as a broken connection.
     const engine = openEngine(env, 0);
-    if (runtime === 'auto') await assertReachable(engine.endpoint);
+    if (isOptional) await assertReachable(engine.endpoint);
     // The client is loaded before the timeout starts, since slow loading on a busy machine isn't Docker's fault.
     await engine.query(async () => {});
     signal?.throwIfAborted();
@@ -66,17 +67,19 @@ async function assertReachable(endpoint: EngineEndpoint): Promise<void> {
 }
 
 async function waitForDetection(engine: DockerEngine, options: DetectDockerOptions): Promise<DockerDetection> {
-  const { runtime = 'auto', progress = noProgress, signal = new AbortController().signal } = options;
-  // A user who asks for Docker by name has no alternative to waiting.
-  const { timeoutMs = runtime === 'auto' ? busyEngineMs : 4 * busyEngineMs } = options;
+  const { isOptional, progress = noProgress, signal = new AbortController().signal } = options;
+  const { timeoutMs = isOptional ? busyEngineMs : 4 * busyEngineMs } = options;
   const limit = `${timeoutMs / 1000} s`;
   const notice = setTimeout(() => progress.note(`Docker is slow to answer; waiting up to ${limit}`), idleResponseMs);
   try {
     const state = untilAborted(fetchEngineState(engine), signal);
     return await withDeadline(state, performance.now() + timeoutMs, () => {
-      if (runtime === 'auto') progress.warn('Docker is there but does not answer, so this command does without it');
+      if (isOptional) progress.warn('Docker is there but does not answer, so this command does without it');
       const message = `The Docker engine at ${describeEndpoint(engine.endpoint)} does not answer within ${limit}`;
-      return new DockerUnavailableError('NO_DOCKER', message, { remedy: 'Check it (docker version) or restart it' });
+      return createDockerTimeout(
+        message,
+        `Check Docker (docker version), restart it, or use ${formatRuntimeOption('process')}`,
+      );
     });
   } finally {
     clearTimeout(notice);

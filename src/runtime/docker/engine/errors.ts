@@ -55,6 +55,16 @@ export function nameInUseError(what: string): DevclusterError {
   });
 }
 
+/** A timeout doesn't show that Docker is unable, so it never leads to local processes or to an open cluster. */
+export function createDockerTimeout(message: string, remedy: string): DevclusterError {
+  const hint = `This machine may be busy, so try again. ${remedy}.`;
+  return new DevclusterError('timeout', 'DOCKER_TIMEOUT', message, { hint });
+}
+
+export function isDockerTimeout(error: unknown): boolean {
+  return error instanceof DevclusterError && error.code === 'DOCKER_TIMEOUT';
+}
+
 /** The error for an engine that has stopped responding, or is gone. */
 export function engineUnresponsiveError(endpoint: EngineEndpoint): DevclusterError {
   return new DevclusterError(

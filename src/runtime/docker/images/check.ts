@@ -5,7 +5,7 @@ import { labels } from '../../../components/docker-names.ts';
 import { removeContainer } from '../cluster-containers.ts';
 import { commonHostConfig } from '../container-specs.ts';
 import { createContainer } from '../engine/client.ts';
-import { engineMessage, ignoreStatuses, statusOf } from '../engine/errors.ts';
+import { createDockerTimeout, engineMessage, ignoreStatuses, statusOf } from '../engine/errors.ts';
 import { createLineReader } from '../engine/log-stream.ts';
 import { imagePaths } from './embedded-image.ts';
 
@@ -36,7 +36,7 @@ const killedExitCode = 137;
 /**
  * Runs the shell, Node.js and devcluster's code in a container of the image, without a network.
  * @returns undefined if they work
- * @throws the engine's errors
+ * @throws DevclusterError DOCKER_TIMEOUT; the engine's errors
  */
 export async function checkImage(docker: Docker, image: string, timeoutSeconds = 0): Promise<ImageFailure | undefined> {
   const container = await createContainer(docker, {
@@ -64,7 +64,10 @@ async function run(container: Docker.Container, timeoutSeconds: number): Promise
     return { reason: causeIn(lines) ?? `it exits with code ${code}`, permanent: code !== killedExitCode };
   } catch (error) {
     if (timeout.aborted)
-      return { reason: `its check timed out after ${timeoutSeconds} s (timeouts.up allows more)`, permanent: false };
+      throw createDockerTimeout(
+        `The check of the nodes' image has timed out after ${timeoutSeconds} s`,
+        '`timeouts.up` allows more time',
+      );
     // The engine can't execute the shell.
     const reason = statusOf(error) === undefined ? undefined : /exec:? .*$/.exec(engineMessage(error))?.[0];
     if (reason === undefined) throw error;

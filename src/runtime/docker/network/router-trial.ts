@@ -15,7 +15,7 @@ import { formatSubnet } from './subnets.ts';
 const trialKind = 'router-trial';
 
 /** If its command is killed, a trial's container removes itself after this time, and a later trial removes the rest. */
-const lifetimeSeconds = 60;
+const lifetimeSeconds = 90;
 
 /**
  * Changes no cluster, and removes what it has created.

@@ -4,6 +4,7 @@ import type Docker from 'dockerode';
 import type { ContainerCreateOptions } from 'dockerode';
 import {
   hostGatewayName,
+  type RouterProblemCause,
   type RouterSettings,
   type RouterSpec,
   type RouterStatus,
@@ -24,13 +25,26 @@ import {
   type NamedContext,
   passSettingsByVariable,
 } from '../container-specs.ts';
-import { busyEngineMs } from '../engine/engine.ts';
-import { ignoreStatuses } from '../engine/errors.ts';
+import { createDockerTimeout, ignoreStatuses } from '../engine/errors.ts';
 import { imagePaths } from '../images/embedded-image.ts';
 import { containerState } from '../inspect.ts';
 import { type InspectedContainer, inspectContainer } from '../inspect-container.ts';
 import { startContainer, stopForGood } from '../lifecycle.ts';
 import { fetchFirstSettings, fetchLastStatus, fetchSettingsInForce, sendSettings } from './router-settings.ts';
+
+/** How long a command waits for the router's first report. */
+export interface RouterLimits {
+  timeoutMs: number;
+  signal?: AbortSignal;
+}
+
+const defaultLimits: RouterLimits = { timeoutMs: 60_000 };
+
+const remedies: Readonly<Record<RouterProblemCause, string>> = {
+  perl: 'Install Perl on this machine, from which the image is built',
+  gateway: "Use Docker Engine 20.10 or later, which follows a network's gateway",
+  kernel: "Use a kernel that has nftables and these features, or load their modules on Docker's machine",
+};
 
 /** The capability and the kernel's settings only reach the router's own network namespace. */
 export function routerContainer(context: NamedContext, router: RouterSpec): ContainerSpec {
@@ -70,9 +84,9 @@ export function routerContainer(context: NamedContext, router: RouterSpec): Cont
 
 /**
  * Resolves once the router enforces a list. An existing router keeps its program and its list, which only `up` changes.
- * @throws DevclusterError CANNOT_ISOLATE
+ * @throws DevclusterError CANNOT_ISOLATE, DOCKER_TIMEOUT
  */
-export async function startRouter(docker: Docker, spec: ContainerSpec): Promise<void> {
+export async function startRouter(docker: Docker, spec: ContainerSpec, limits = defaultLimits): Promise<void> {
   const existing = await inspectOwnRouter(docker, spec);
   if (existing?.state === 'running' && (await fetchSettingsInForce(docker, spec.name))) return;
   if (existing?.state === 'paused') await ignoreStatuses(docker.getContainer(existing.id).unpause(), 409);
@@ -80,10 +94,11 @@ export async function startRouter(docker: Docker, spec: ContainerSpec): Promise<
     await startContainer(docker, { ...spec, hash: existing?.hash ?? spec.hash }, new Set());
   // A router that Docker keeps restarting has said why in its last run.
   const hadEnded = existing?.state === 'exited';
-  const { problem } = await waitForStatus(docker, spec.name, hadEnded ? Date.parse(existing.finishedAt) / 1000 : 0);
+  const since = hadEnded ? Date.parse(existing.finishedAt) / 1000 : 0;
+  const { problem, cause } = await waitForStatus(docker, spec.name, since, limits);
   if (problem === undefined) return;
   await stopForGood(docker, spec.name).catch(fallBackTo(undefined));
-  throw createIsolationError(problem, 'Use Docker Engine 20.10 or later, with a kernel that has nftables');
+  throw createIsolationError(problem, cause ? remedies[cause] : 'Try again, and report it if it stays');
 }
 
 /**
@@ -104,7 +119,7 @@ async function inspectOwnRouter(docker: Docker, spec: ContainerSpec): Promise<In
 }
 
 /** @param since the time in seconds since 1970 before which the log is that of an earlier run */
-async function waitForStatus(docker: Docker, name: string, since: number): Promise<RouterStatus> {
+async function waitForStatus(docker: Docker, name: string, since: number, limits: RouterLimits): Promise<RouterStatus> {
   const notReported = new Error('the router has not reported yet');
   const readStatus = async () => {
     const status = await fetchLastStatus(docker, name, { since });
@@ -112,9 +127,10 @@ async function waitForStatus(docker: Docker, name: string, since: number): Promi
     return status;
   };
   const retryable = (error: unknown) => error === notReported;
-  return retry(readStatus, { delayMs: 10, maxDelayMs: 20, timeoutMs: busyEngineMs, retryable }).catch((error) => {
+  return retry(readStatus, { delayMs: 10, maxDelayMs: 20, ...limits, retryable }).catch((error) => {
     if (!retryable(error)) throw error;
-    return { problem: `its router didn't start within ${busyEngineMs / 1000} s` };
+    const message = `The router that isolates the cluster didn't start within ${limits.timeoutMs / 1000} s`;
+    throw createDockerTimeout(message, '`timeouts.service` and `timeouts.up` allow more time');
   });
 }
 

@@ -199,15 +199,37 @@ describe('in Docker', () => {
     expect(await restartMissingApp({ ...project, env })).toMatchObject(passed);
   });
 
-  it.each<[string[] | 'all']>([[[]], [['api.example.org']], ['all']])(
-    'accepts a cluster that has %j if the file lacks the key',
-    async (allowed) => {
-      // A whole command would also ask the cluster's router, which needs Docker.
-      const { env } = await createDockerProject(allowed);
-      const record = (await createRecordStore(env).read('test'))!;
-      await expect(assertRecordedFileIsInForce(record, env)).resolves.toBeUndefined();
-    },
-  );
+  it.each<[string[] | 'all', string | undefined]>([
+    [[], undefined],
+    [['api.example.org'], 'removes api.example.org'],
+    ['all', "isn't isolated yet"],
+  ])('compares a cluster that has %j with an empty list if the file lacks the key', async (allowed, refusal) => {
+    // A whole command would also ask the cluster's router, which needs Docker.
+    const { env } = await createDockerProject(allowed);
+    const record = (await createRecordStore(env).read('test'))!;
+    const message = await assertRecordedFileIsInForce(record, env).catch((error: Error) => error.message);
+    expect(message).toEqual(refusal && expect.stringContaining(refusal));
+  });
+});
+
+describe('a cluster of local processes', () => {
+  it.each<[string, text: string, Partial<PlannedRecord>, variable: string, isRefused: boolean]>([
+    ['is refused if the file names no runtime', '', {}, '', true],
+    ['is refused if the file asks for Docker', 'runtime: docker', {}, '', true],
+    ['is accepted if the file asks for it', 'runtime: process', {}, '', false],
+    ['is accepted if the file leaves the choice open', 'runtime: auto', {}, '', false],
+    ['is accepted with DEVCLUSTER_RUNTIME', '', {}, 'process', false],
+    ['is accepted after `up --runtime process`', '', { overrides: { runtime: 'process' } }, '', false],
+    ["is accepted if it is another project's", '', { configFile: '/other/devcluster.yml' }, '', false],
+  ])('%s', async (_, text, fields, variable, isRefused) => {
+    const project = await createOutdatedProject();
+    const records = createRecordStore(project.env);
+    await records.write({ ...(await records.read('test'))!, overrides: {}, ...fields });
+    writeConfiguration(project, text);
+    const env = { ...project.env, DEVCLUSTER_RUNTIME: variable };
+    const { error } = JSON.parse((await run({ ...project, env }, 'restart-app /gone -c test --json')).stdout);
+    expect(error.code).toMatch(isRefused ? 'ISOLATION_DIFFERS' : 'NOT_FOUND');
+  });
 });
 
 it('holds back the saves of --watch from a change of the list until `up` has applied it', async () => {

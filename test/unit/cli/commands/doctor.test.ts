@@ -15,11 +15,12 @@ async function runDoctor(project: Project, variables: Record<string, string> = {
 
 describe('doctor without Docker', () => {
   const web = JSON.stringify({ id: '/web', cmd: 'serve', container: { type: 'DOCKER', docker: { image: 'web:1' } } });
+  const withAutoRuntime = (project: Project) => ({ ...project, env: { ...project.env, DEVCLUSTER_RUNTIME: 'auto' } });
   const plain = '{"id":"/plain","cmd":"serve"}';
   const readme = '---\nsummary: A database\nprograms: [no-such-server]\n---\n';
 
   it.each<[string, string, Files]>([
-    ['`runtime: docker`', 'runtime: docker', {}],
+    ['isolation, unless it has `runtime: process`', 'nodes: 1', {}],
     ['the upstream programs', 'engine: mesos', {}],
     ['the image of /web', 'apps: [web.json]', { 'web.json': web }],
     ['the image of /web', 'nodes: 1', { 'marathon.json': web }],
@@ -42,8 +43,8 @@ describe('doctor without Docker', () => {
     ['catalog: [./db]', { 'db/docker.json': web, 'db/process.json': plain }],
     ['components: { zookeeper: { engine: mesos } }', {}],
     ['nodes: many', {}],
-  ])('has only a note for `%s`', async (settings, files) => {
-    const stdout = await runDoctor(await createProject({ 'devcluster.yml': settings, ...files }));
+  ])('has only a note for `%s` with the runtime auto', async (settings, files) => {
+    const stdout = await runDoctor(await createProject({ 'devcluster.yml': settings, ...files }).then(withAutoRuntime));
     expect(stdout).toMatch(/^· .*clusters run as local processes without it$/m);
   });
 

@@ -12,7 +12,12 @@ const emptyMarathon = { version: '1.11.30', marathon_config: {}, id: '/', apps: 
 /** Runs a command in a project whose app is built. Its `before` and its `docker build` each leave a file. */
 async function runWithBuild(...args: string[]) {
   const project = await createProject({
-    'devcluster.yml': { name: 'test', nodes: 1, build: [{ app: '/web', before: ': >ran-before' }] },
+    'devcluster.yml': {
+      name: 'test',
+      nodes: 1,
+      network: { allowed: 'all' },
+      build: [{ app: '/web', before: ': >ran-before' }],
+    },
     'web.json': app('/web'),
     Dockerfile: dockerfile(),
     'bin/docker': '#!/bin/sh\nif [ "$1" = build ] && [ "$2" != --help ]; then : >"$0-built"; fi\nexit 1\n',

@@ -16,7 +16,12 @@ it.each([
 ])('runs a failed %s, and deploys the other app of its file', async (_, item, runs) => {
   const defineApps = (cmd: string) => [app('/api'), { id: '/web', cmd }];
   const project = await createProject({
-    'devcluster.yml': { name: 'test', nodes: 1, build: [{ app: '/api', context: 'api', ...item }] },
+    'devcluster.yml': {
+      name: 'test',
+      nodes: 1,
+      network: { allowed: 'all' },
+      build: [{ app: '/api', context: 'api', ...item }],
+    },
     'apps.json': defineApps('{{folder}}/web/serve'),
     'api/Dockerfile': dockerfile(),
     'web/serve': 'one',

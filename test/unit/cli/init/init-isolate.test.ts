@@ -18,13 +18,26 @@ it.for<[object, string[], unknown]>([
   [app('/web'), [], []],
   [app('/web'), ['--runtime', 'process'], undefined],
   [app('/web'), ['--no-isolate'], 'all'],
-  [plain, [], undefined],
+  [plain, [], []],
   [plain, ['--runtime', 'docker'], []],
   [plain, ['--isolate'], []],
 ])('for %j with %j, while Docker is stopped, network.allowed is %j', async ([web, args, allowed]) => {
   const { code, config, stderr } = await init({ 'web.json': web }, '--from', 'web.json', ...args);
   expect([code, config.network?.allowed]).toEqual([0, allowed]);
   expect(stderr.includes('Not isolated')).toBe(allowed === undefined);
+});
+
+it('writes `runtime: docker` while Docker is stopped, and names an app that needs local processes', async () => {
+  const { config, stderr } = await init({ 'web.json': { id: '/web', cmd: '{{folder}}/serve' } }, '--from', 'web.json');
+  expect(config.runtime).toBe('docker');
+  expect(stderr).toMatch(/still open:\n1\. \{\{folder\}\} in \/web .*`runtime: process`/s);
+});
+
+it.for([
+  [[], 'docker'],
+  [['--runtime', 'process'], 'process'],
+] as const)('writes the runtime without --from (%j)', async ([args, runtime]) => {
+  expect((await init({ 'README.md': '' }, '--yes', ...args)).config.runtime).toBe(runtime);
 });
 
 it('writes no list if DEVCLUSTER_RUNTIME asks for local processes', async () => {

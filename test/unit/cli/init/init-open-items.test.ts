@@ -56,6 +56,9 @@ it("lists Compose's platform, keys and secrets, and copies none", async () => {
 });
 
 it('has one item for all hosts that need an alias', async () => {
-  const { stderr } = await init({ 'web.json': { id: '/web', cmd: 'serve http://a.example.com http://b.example.com' } });
+  const { stderr } = await init(
+    { 'web.json': { id: '/web', cmd: 'serve http://a.example.com http://b.example.com' } },
+    ...['--from', '.', '--build', '--runtime', 'process'],
+  );
   expect(stderr).toMatch(/1 item is still open:\n1\. .*a\.example.*\n.*b\.example.*\n {2}For each host .*\n$/);
 });

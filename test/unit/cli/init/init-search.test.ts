@@ -527,7 +527,7 @@ describe('outside names', () => {
   };
 
   it('are open items for local processes', async () => {
-    const { config, stderr } = await init(files, '--from', '.');
+    const { config, stderr } = await init(files, '--from', '.', '--runtime', 'process');
     expect(config.network).toEqual({ aliases: { 'web.service.consul': '/web' } });
     for (const host of ['db.example.com', 'api.example.com', '10.1.2.3'])
       expect(stderr).toContain(`${host} leads out of the cluster`);
@@ -548,7 +548,14 @@ describe('without --build', () => {
       'm/worker.json': app('/worker'),
     };
     const { config, stderr } = await init({ ...files, Dockerfile: dockerfile() }, '--from', 'm');
-    expect(config).toEqual({ version: 1, name: 'shop', apps: ['m'], samples: false, network: { allowed: [] } });
+    expect(config).toEqual({
+      version: 1,
+      name: 'shop',
+      apps: ['m'],
+      samples: false,
+      runtime: 'docker',
+      network: { allowed: [] },
+    });
     expect(stderr).toContain(
       'm/worker.json: it defines other apps\n  m/marathon-dev.json: a variant of m/marathon.json',
     );
@@ -558,7 +565,15 @@ describe('without --build', () => {
   it("searches if deploy couldn't read the folder, and still builds nothing", async () => {
     const files = { '.gitlab-ci.yml': 'a: !reference [b]', 'web.json': '{"id": "/web", "cmd": "x", "mem": $MEM}' };
     const { config } = await init({ ...files, Dockerfile: dockerfile() }, '--from', '.');
-    expect(config).toEqual({ version: 1, name: 'shop', apps: ['web.json'], samples: false, variables: { MEM: 128 } });
+    expect(config).toEqual({
+      version: 1,
+      name: 'shop',
+      apps: ['web.json'],
+      samples: false,
+      runtime: 'docker',
+      network: { allowed: [] },
+      variables: { MEM: 128 },
+    });
   });
 });
 

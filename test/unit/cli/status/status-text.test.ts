@@ -149,7 +149,9 @@ describe('the summary of `up`', () => {
       .split('\n');
   }
   const engine = "These are devcluster's embedded servers as local processes";
-  const servers = ['SERVERS', '', 'Not isolated: local processes reach everything that this machine reaches.'];
+  const openNote =
+    'Not isolated: local processes reach everything that this machine reaches. The runtime is `process`.';
+  const servers = ['SERVERS', '', openNote];
   const changed = { deployed: [success(['/web', '/db', '/old'], ['/old'])] };
   const urls = { '/web': 'http://web/' };
 
@@ -195,7 +197,7 @@ describe('the summary of `up`', () => {
 
   it('has neither servers nor tips in a terminal if the cluster was running', async () => {
     expect(await summarize(changed, { urls, isTerminal: true, suggestsCommands: true })).toEqual([
-      ...['Apps:', '  /web  http://web/', '  /db', '', '  Removed: /old', ''],
+      ...['Apps:', '  /web  http://web/', '  /db', '', openNote, '', '  Removed: /old', ''],
       "Cluster 'test' is ready; only apps were changed (1.00 s)",
     ]);
   });

@@ -2,7 +2,11 @@ import { describe, expect, it } from 'vitest';
 import { noProgress } from '#support/logging/progress';
 import type { ClusterContext } from '../../../../src/cluster/context.ts';
 import { type ClusterRecord, newRecord } from '../../../../src/cluster/state/record.ts';
-import { assertClusterCanChange, assertKeptDataIsUsable } from '../../../../src/cluster/up/config-changes.ts';
+import {
+  assertClusterCanChange,
+  assertKeptDataIsUsable,
+  assertRuntimeIsKept,
+} from '../../../../src/cluster/up/config-changes.ts';
 import { prepareRun } from '../../../../src/cluster/up/prepare.ts';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
 import type { LoadedConfig } from '../../../../src/config/load.ts';
@@ -19,9 +23,8 @@ function recordOf(raw: RawConfig, fields: Partial<ClusterRecord> = {}): ClusterR
 }
 
 it.each([
-  [assertClusterCanChange, { runtime: 'docker' }, "the runtime 'process'"],
+  [assertRuntimeIsKept, { runtime: 'docker' }, "the runtime 'process'"],
   [assertClusterCanChange, { engine: 'mesos' }, "the engine 'embedded'"],
-  [assertKeptDataIsUsable, { runtime: 'docker' }, "the runtime 'process'"],
 ] as const)('%O rejects %j', (assert, raw, message) => {
   expect(() => assert(recordOf({}), configOf(raw))).toThrow(message);
 });

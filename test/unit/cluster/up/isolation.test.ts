@@ -10,10 +10,13 @@ import { down } from '../../../../src/cluster/down.ts';
 import { restart, start } from '../../../../src/cluster/lifecycle.ts';
 import { createRecordStore } from '../../../../src/cluster/state/record.ts';
 import { fetchClusterStatus } from '../../../../src/cluster/status.ts';
+import type { RuntimeNeeds } from '../../../../src/cluster/up/choose-runtime.ts';
 import { up } from '../../../../src/cluster/up.ts';
+import { describeOpenCluster } from '../../../../src/config/isolation.ts';
 import { loadConfig } from '../../../../src/config/load.ts';
 import { toRawConfig } from '../../../../src/config/recorded.ts';
 import type { DockerDetection } from '../../../../src/runtime/docker/engine/detect.ts';
+import { createDockerTimeout } from '../../../../src/runtime/docker/engine/errors.ts';
 import type { UnitState } from '../../../../src/runtime/types.ts';
 import type { ClusterPlan } from '../../../../src/topology/types.ts';
 import { type FakeRuntime, fakeDockerRuntime, fakeProbe } from '../fakes.ts';
@@ -242,13 +245,18 @@ describe('up', () => {
     it.each([
       ['[]', ''],
       [undefined, 'runtime: docker'],
+      [undefined, ''],
     ])('fails with the list %s and `%s`', async (allowed, more) => {
       await expect(bringUp(allowed, more)).rejects.toMatchObject(cannotIsolate(/no nftables/));
       expect(await context.records.names()).toEqual([]);
     });
 
-    it('gives a new cluster that needs no Docker local processes', async () => {
-      await bringUp(undefined);
+    it('names local processes as a way out', async () => {
+      await expect(bringUp(undefined)).rejects.toMatchObject({ hint: expect.stringContaining('`runtime: process`') });
+    });
+
+    it('gives a new cluster with `runtime: auto` local processes', async () => {
+      await bringUp(undefined, 'runtime: auto');
       const { runtime: kind, config } = (await context.records.read('test'))!;
       expect([kind, config.runtime, config.network.allowed]).toEqual(['process', 'auto', undefined]);
       expect(notes.at(-1)).toMatch(/^Using local processes \(no nftables/);
@@ -293,6 +301,80 @@ describe('a cluster whose record has a list, but whose plan has no router', () =
   );
 });
 
+describe('a file without `runtime`', () => {
+  const upWith = async (needs: RuntimeNeeds) =>
+    up(context, {
+      loaded: await loadSettings(undefined),
+      keepFailed: false,
+      wait: false,
+      findNeeds: async () => needs,
+    });
+
+  it('starts nothing while Docker is stopped', async () => {
+    context.detectDocker = async () => noDocker;
+    await expect(bringUp(undefined)).rejects.toBe(noDocker.error);
+    expect([runtime.calls, await context.records.names()]).toEqual([[], []]);
+  });
+
+  it('gets Docker where that needs a tunnel', async () => {
+    context.detectDocker = async () => ({ ...docker, needsTunnel: true });
+    await bringUp(undefined);
+    expect(engine).toEqual(isolatedWith());
+  });
+
+  it('starts nothing if an app without an image uses {{folder}}', async () => {
+    await expect(upWith({ process: '{{folder}} in /web' })).rejects.toMatchObject({
+      code: 'NEEDS_LOCAL_PROCESSES',
+      hint: expect.stringContaining('`runtime: process`'),
+    });
+    expect([runtime.calls, await context.records.names()]).toEqual([[], []]);
+  });
+
+  it.each([false, true])('leaves alone the local processes that `auto` has chosen (only data: %s)', async (isKept) => {
+    context.detectDocker = async () => noDocker;
+    await bringUp(undefined, 'runtime: auto');
+    if (isKept) await down(context, 'test', { keepData: true, wait: false });
+    const record = await context.records.read('test');
+    await expect(bringUp(undefined)).rejects.toMatchObject({
+      code: 'CLUSTER_DIFFERS',
+      hint: expect.stringContaining('`runtime: process`'),
+    });
+    expect([runtime.calls, await context.records.read('test')]).toEqual([[], record]);
+    await bringUp(undefined, 'runtime: process');
+  });
+
+  it('keeps the local processes that an option has asked for', async () => {
+    await loadSettings(undefined);
+    const loaded = await loadConfig({ cwd: folder, env: {}, flags: { runtime: 'process' } });
+    await up(context, { loaded, keepFailed: false, wait: false });
+    expect(await bringUp(undefined)).toMatchObject({ outcome: 'unchanged' });
+  });
+});
+
+describe('with `runtime: auto`, a slow Docker leads to no local processes', () => {
+  const error = createDockerTimeout('Docker is slow', 'Wait');
+
+  it.each<[string, () => unknown]>([
+    ['at its detection', () => (context.detectDocker = async () => ({ available: false, reason: '', error }))],
+    ["at the image's check", () => (runtime.reserve = () => Promise.reject(error))],
+    ["at the router's start", () => (runtime.docker!.ensureRouter = () => Promise.reject(error))],
+  ])('%s', async (_, slowDown) => {
+    slowDown();
+    await expect(bringUp(undefined, 'runtime: auto')).rejects.toBe(error);
+    expect(await context.records.names()).toEqual([]);
+  });
+});
+
+it.each([
+  ['all', '', {}, '`network.allowed` is `all`'],
+  ['[db]', '', { DEVCLUSTER_ALLOWED: 'all' }, 'DEVCLUSTER_ALLOWED'],
+  [undefined, 'runtime: process', {}, 'The runtime is `process`'],
+])('says why a cluster with the list %s, `%s` and %j is open', async (allowed, more, env, reason) => {
+  context.env = env;
+  await bringUp(allowed, more);
+  expect(describeOpenCluster((await context.records.read('test'))!)).toContain(reason);
+});
+
 describe("what can't enforce the list", () => {
   it('refuses local processes', async () => {
     await expect(bringUp('[]', 'runtime: process')).rejects.toMatchObject(cannotIsolate(/local processes/));
@@ -301,7 +383,9 @@ describe("what can't enforce the list", () => {
 
   it("doesn't choose local processes without Docker", async () => {
     context.detectDocker = async () => noDocker;
-    await expect(bringUp('[]')).rejects.toMatchObject(cannotIsolate(/needs Docker, and no Docker engine answers/));
+    await expect(bringUp('[]', 'runtime: auto')).rejects.toMatchObject(
+      cannotIsolate(/needs Docker, and no Docker engine answers/),
+    );
   });
 
   it("doesn't fall back to local processes if Docker fails", async () => {
@@ -312,7 +396,7 @@ describe("what can't enforce the list", () => {
 
   it('chooses Docker also where that needs a tunnel', async () => {
     context.detectDocker = async () => ({ ...docker, needsTunnel: true });
-    await bringUp('[]');
+    await bringUp('[]', 'runtime: auto');
     expect(notes[0]).toMatch(/^Using Docker 28\.5 \(for `network\.allowed`\)/);
   });
 

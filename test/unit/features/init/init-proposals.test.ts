@@ -9,7 +9,6 @@ import { loadConfig } from '../../../../src/config/load.ts';
 import { catalogPassword, findKindByName } from '../../../../src/features/diagnosis/service-kinds.ts';
 import { readDefinitions } from '../../../../src/features/loading/read.ts';
 import { app, createRepository, dockerfile, type Files, init, initIn } from '../../cli/init-repository.ts';
-import { createProject, recordCluster, startCommand } from '../../cli/recorded-cluster.ts';
 
 const search = ['--from', '.', '--build'];
 const accept = (files: Files) => init(files, ...search, '--accept-proposals');
@@ -315,16 +314,8 @@ describe("the shell's variable", () => {
 describe('the runtime', () => {
   const files = { ...web({}), Dockerfile: dockerfile('COPY . .') };
 
-  it('is Docker for a file with `build`, unless --runtime was given', async () => {
+  it('is Docker unless --runtime was given', async () => {
     const results = [await init(files), await init(files, ...search, '--runtime', 'auto'), await init(web({}))];
-    expect(results.map(({ config }) => config.runtime)).toEqual(['docker', undefined, undefined]);
-  });
-
-  it("isn't Docker if the cluster already runs as local processes", async () => {
-    const project = await createProject({ ...files, 'devcluster.yml': { name: 'shop', nodes: 1 } });
-    await recordCluster(project, 'http://cluster.invalid');
-    expect(await startCommand(project, 'init', ...search, '--yes').exitCode).toBe(0);
-    const config = parse(await readFile(join(project.cwd, 'devcluster.yml'), 'utf8'));
-    expect([config.build, config.runtime]).toEqual([[{ app: '/web', context: '.' }], undefined]);
+    expect(results.map(({ config }) => config.runtime)).toEqual(['docker', 'auto', 'docker']);
   });
 });

@@ -143,13 +143,13 @@ describe('a Docker engine', () => {
   });
 
   it.each([
-    ['auto', 15],
-    ['docker', 60],
-  ] as const)('is waited for when it is slow, with a note (runtime: %s)', async (runtime, seconds) => {
+    [true, 15],
+    [false, 60],
+  ] as const)('is waited for when it is slow, with a note (optional: %s)', async (isOptional, seconds) => {
     const noted = Promise.withResolvers<string>();
     await onSocket((request, response) => void noted.promise.then(() => engine(current)(request, response)));
     const progress = { ...noProgress, note: noted.resolve };
-    const survey = await detectDocker({ DOCKER_HOST: `unix://${folder}/docker.sock` }, { runtime, progress });
+    const survey = await detectDocker({ DOCKER_HOST: `unix://${folder}/docker.sock` }, { isOptional, progress });
     expect(survey).toMatchObject({ available: true });
     expect(await noted.promise).toBe(`Docker is slow to answer; waiting up to ${seconds} s`);
   });
@@ -159,9 +159,10 @@ describe('a Docker engine', () => {
     const progress = { ...noProgress, warn: vi.fn() };
     const survey = await detectDocker(
       { DOCKER_HOST: `unix://${folder}/docker.sock` },
-      { progress, timeoutMs: timeoutUnderTest(100) },
+      { isOptional: true, progress, timeoutMs: timeoutUnderTest(100) },
     );
     expect(survey).toMatchObject({ available: false, reason: expect.stringContaining('does not answer within 0.1 s') });
+    expect(survey).toMatchObject({ error: { code: 'DOCKER_TIMEOUT' } });
     expect(progress.warn).toHaveBeenCalledOnce();
   });
 

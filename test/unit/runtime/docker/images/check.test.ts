@@ -20,6 +20,9 @@ it.each([
   simulateTime();
   const start = Date.now();
   const engine = createEngine(() => new Promise(() => {}));
-  expect((await checkImage(engine, 'image', seconds))?.reason).toContain(`timed out after ${limit} s`);
+  await expect(checkImage(engine, 'image', seconds)).rejects.toMatchObject({
+    code: 'DOCKER_TIMEOUT',
+    message: expect.stringContaining(`after ${limit} s`),
+  });
   expect(Date.now() - start).toBe(limit * 1000);
 });

@@ -81,7 +81,10 @@ it('checks again after a check was killed', async () => {
 it('suggests local processes only for a new cluster when the base image is missing', async () => {
   engine.buildError = 'no such host';
   const pull = `Fetch it with 'docker pull ${base}'`;
-  await expect(provide()).rejects.toMatchObject({ code: 'NO_BASE_IMAGE', hint: `${pull}, or use --runtime process.` });
+  await expect(provide()).rejects.toMatchObject({
+    code: 'NO_BASE_IMAGE',
+    hint: expect.stringContaining(`${pull}, or use --runtime process`),
+  });
   await expect(provide({ existing: { name: 'test' } })).rejects.toMatchObject({ hint: `${pull}.` });
 });
 

@@ -25,6 +25,7 @@ import { statePaths } from '../../../../../src/runtime/paths.ts';
 import type { Runtime } from '../../../../../src/runtime/types.ts';
 import { makePlan } from '../../../../../src/topology/plan.ts';
 import type { ClusterPlan } from '../../../../../src/topology/types.ts';
+import { deadlineMs, timeoutUnderTest } from '../../../../support/deadline.ts';
 import { makeAllocation } from '../../../cluster/fakes.ts';
 
 const cannotIsolate = (cause: RegExp) => ({ code: 'CANNOT_ISOLATE', message: expect.stringMatching(cause) });
@@ -238,6 +239,29 @@ describe("the router's container", () => {
     await expect(startUnit(state, plan, unit)).rejects.toMatchObject(cannotIsolate(/Docker ignores the gateway$/));
     expect(events).toEqual(expect.arrayContaining([`stop ${router}`]));
     expect(events.slice(-2)).toEqual([`stop ${node}`, 'restart no']);
+  });
+
+  it.each([
+    ['perl', /^Install Perl.*DEVCLUSTER_ALLOWED=all/],
+    ['kernel', /^Use a kernel.*DEVCLUSTER_ALLOWED=all/],
+    [undefined, /^Try again/],
+  ])('advises on a problem that is due to %s', async (cause, advice) => {
+    const { state } = createContainerEngine({ problem: 'it fails', cause });
+    await expect(ensureRouter(state, plan)).rejects.toMatchObject({ hint: expect.stringMatching(advice) });
+  });
+
+  it("has an error of its own if it is slow, which doesn't advise opening the cluster", async () => {
+    const { state } = createContainerEngine({}, Infinity);
+    await expect(ensureRouter(state, plan, { timeoutMs: timeoutUnderTest(30) })).rejects.toMatchObject({
+      code: 'DOCKER_TIMEOUT',
+      hint: expect.not.stringMatching(/allowed|kernel/i),
+    });
+  });
+
+  it("isn't waited for after Ctrl-C", async () => {
+    const { state } = createContainerEngine({}, Infinity);
+    const signal = AbortSignal.abort(new Error('interrupted'));
+    await expect(ensureRouter(state, plan, { timeoutMs: deadlineMs, signal })).rejects.toThrow('interrupted');
   });
 
   it("keeps an upstream agent from starting if it can't enforce the list", async () => {
