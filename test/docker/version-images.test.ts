@@ -250,6 +250,11 @@ describe.skipIf(none)('the image of a version', () => {
   it.each([
     ['direct', 'COPY . /app'],
     ['relative', `COPY . /src\nFROM ${tinyImage}\nCOPY --from=0 /src .\nWORKDIR /srv`],
+    [
+      'moved',
+      `COPY . /src\nRUN perl -e 'rename "/src/.env", "/settings"'\nFROM ${tinyImage}\nCOPY --from=0 /settings /`,
+    ],
+    ['deleted', `COPY . /src\nRUN perl -e 'unlink "/src/.env"'`],
     ['staged', `WORKDIR /src\nCOPY . .\nFROM ${tinyImage}\nCOPY --from=0 /src /app`],
   ])("isn't pushed with an ignored file, until .dockerignore lists that: %s", async (name, steps) => {
     const { shell, run, remote, push } = createProject(name, { dockerfile: `${steps}\nCOPY out /app/out` });

@@ -182,6 +182,7 @@ export const errorCodes = {
     IMAGE_BUILD_FAILED: '`docker build` failed. The message has its last lines.',
     IMAGE_HAS_IGNORED_FILES:
       'An image for a target has files that git ignores. List them in `.dockerignore`, or name them in a `COPY`.',
+    IMAGE_NOT_CHECKED: "An image for a target can't be searched for files that git ignores, so it isn't pushed.",
     IMAGE_PUSH_FAILED: '`docker push` failed. The message has its last lines.',
     NO_GIT: "The command needs `git`, which isn't installed.",
     NOT_A_REPOSITORY: "The command needs a commit, but the folder isn't in a git repository.",

@@ -12,6 +12,12 @@ import type { ImageSource } from './image.ts';
 import { type Entry, listEntries } from './internal/list-entries.ts';
 import { isSelected, type PathRule, parseDockerignore, parseDocumentedRules } from './path-rules.ts';
 
+interface ListingOptions {
+  parseRules?: (text: string) => PathRule[];
+  /** Also lists the linked worktrees that are only other copies of the image's source. */
+  hasAllWorktrees?: boolean;
+}
+
 const gitFolder = /(^|\/)\.git$/;
 
 export const hashJson = (value: unknown) => createHash('sha256').update(JSON.stringify(value)).digest('hex');
@@ -28,7 +34,7 @@ export async function hashUnversionedInputs(source: ImageSource, isVersioned: bo
   const { folder, dockerfile, args = {}, target, platform, secrets, ssh } = source;
   const roots = isVersioned ? await listIgnored(folder) : [''];
   // A tag must not change with what devcluster knows about the builders, so it follows the documented syntax.
-  const inputs = (await listContextFiles(source, roots, parseDocumentedRules)).map(describeFileState);
+  const inputs = (await listContextFiles(source, roots, { parseRules: parseDocumentedRules })).map(describeFileState);
   const extras = platform || secrets || ssh ? [platform, secrets, ssh] : [];
   const isPlain = dockerfile === join(folder, 'Dockerfile') && target === undefined;
   if (isPlain && inputs.length + extras.length + Object.keys(args).length === 0) return undefined;
@@ -77,9 +83,9 @@ export const describeFileState = ({ path, stats }: Entry): string => `${path}\0$
 export async function listContextFiles(
   source: ImageSource,
   roots: readonly string[],
-  parseRules = parseDockerignore,
+  options: ListingOptions = {},
 ): Promise<Entry[]> {
-  return (await listContext(source, roots, gitFolder, parseRules)).filter(({ stats }) => !stats.isDirectory());
+  return (await listContext(source, roots, gitFolder, options)).filter(({ stats }) => !stats.isDirectory());
 }
 
 export const readText = (file: string) => valueOr(() => readFileSync(file, 'utf8'), undefined);
@@ -104,7 +110,7 @@ async function listContext(
   { folder, dockerfile }: ImageSource,
   roots: readonly string[],
   skipped?: RegExp,
-  parseRules = parseDockerignore,
+  { parseRules = parseDockerignore, hasAllWorktrees = false }: ListingOptions = {},
 ) {
   // Only BuildKit reads a Dockerfile's own ignore file, so a path must be listed in both.
   const ruleSets = [readText(join(folder, '.dockerignore')) ?? '', readText(`${dockerfile}.dockerignore`) ?? []]
@@ -116,7 +122,7 @@ async function listContext(
   const exceptions: PathRule[] = ruleSets.flat().filter(({ isException }) => isException);
   const isSkipped = (path: string) =>
     skipped?.test(path) || (isExcluded(path) && !exceptions.some((rule) => rule.mayMatchBelow(path)));
-  const needsWorktree = (path: string) => !isOtherCopy({ folder, dockerfile }, path);
+  const needsWorktree = (path: string) => hasAllWorktrees || !isOtherCopy({ folder, dockerfile }, path);
   // A root that git ignores may itself be a linked worktree.
   const ownRoots = roots.filter(
     (root) => root === '' || !isLinkedWorktreeTop(join(folder, root)) || needsWorktree(root),

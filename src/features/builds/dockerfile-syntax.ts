@@ -14,28 +14,20 @@ export interface Instruction {
 
 /** A `COPY` or an `ADD`. */
 export interface Copy {
-  /** The stage or image of `--from`, in lowercase. Without it, the sources are in the context. */
-  from: string | undefined;
+  /** With `--from`, the sources are in a stage or an image. */
+  isFromContext: boolean;
   sources: string[];
-  /** The absolute path, which may begin with `baseWorkdir`. */
-  destination: string;
-  /** Whether `--exclude` leaves some files out. */
-  hasExclusions: boolean;
 }
 
-export interface Stage {
+interface Stage {
   /** The name after `AS`, in lowercase. */
   name: string | undefined;
-  /** The image or earlier stage after `FROM`, in lowercase. */
-  base: string;
-  workdir: string;
+  /** The images and stages that `FROM`, `--from` and `--mount` name, in lowercase. */
+  inputs: string[];
   copies: Copy[];
 }
 
 type Assignment = [name: string, value: string];
-
-/** Stands for the working folder of a base image, which the Dockerfile doesn't tell. */
-export const baseWorkdir = '/<workdir>';
 
 const maxInstructions = 2000;
 const maxSources = 200;
@@ -114,45 +106,56 @@ function listAssignedValues({ keyword, words }: Instruction, args: Record<string
 }
 
 /** Groups the copies by their stages, with the values of `ARG` and `ENV` filled in. */
-export function listStages(instructions: readonly Instruction[], args: Record<string, string> = {}): Stage[] {
+function listStages(instructions: readonly Instruction[], args: Record<string, string> = {}): Stage[] {
   const values = new Map<string, string>();
   const stages: Stage[] = [];
   for (const instruction of instructions) {
     for (const [name, value] of listAssignedValues(instruction, args)) values.set(name, interpolate(value, values));
     const { keyword } = instruction;
-    if (!['FROM', 'WORKDIR', 'COPY', 'ADD'].includes(keyword)) continue;
+    if (!['FROM', 'RUN', 'COPY', 'ADD'].includes(keyword)) continue;
     const words = instruction.words.map((word) => interpolate(word, values));
     const flags = instruction.flags.map((flag) => interpolate(removeQuotes(flag), values));
-    if (keyword === 'FROM' || stages.length === 0) stages.push(beginStage(keyword === 'FROM' ? words : [], stages));
+    if (keyword === 'FROM' || stages.length === 0) stages.push(beginStage(keyword === 'FROM' ? words : []));
     const stage = stages.at(-1)!;
-    if (keyword === 'WORKDIR') stage.workdir = posix.resolve(stage.workdir, words.join(' '));
-    if (keyword === 'COPY' || keyword === 'ADD') stage.copies.push(toCopy({ keyword, flags, words }, stage.workdir));
+    stage.inputs.push(...flags.flatMap((flag) => /[-=,]from=([^,]+)/.exec(flag.toLowerCase())?.[1] ?? []));
+    if (keyword === 'COPY' || keyword === 'ADD') stage.copies.push(toCopy({ keyword, flags, words }));
   }
   return stages;
 }
 
-function beginStage(words: readonly string[], earlier: readonly Stage[]): Stage {
+function beginStage(words: readonly string[]): Stage {
   const [base = '', , name] = words.map((word) => word.toLowerCase());
-  return { name, base, workdir: earlier.find((stage) => stage.name === base)?.workdir ?? baseWorkdir, copies: [] };
+  return { name, inputs: [base], copies: [] };
 }
 
-function toCopy({ flags, words }: Instruction, workdir: string): Copy {
+function toCopy({ flags, words }: Instruction): Copy {
   const paths = words.slice(0, -1).filter((source) => !isHeredocOrUrl(source));
   return {
-    from: flags
-      .find((flag) => flag.startsWith('--from'))
-      ?.slice('--from='.length)
-      .toLowerCase(),
+    isFromContext: !flags.some((flag) => flag.startsWith('--from')),
     sources: paths.slice(0, maxSources).map((path) => posix.normalize(`./${path}`).replace(/\/$/, '')),
-    destination: posix.resolve(workdir, words.at(-1) ?? ''),
-    hasExclusions: flags.some((flag) => flag.startsWith('--exclude')),
   };
 }
 
 /** Lists the paths in the context that `COPY` and `ADD` read, with the values of `ARG` and `ENV` filled in. */
 export function listSources(instructions: readonly Instruction[], args: Record<string, string> = {}): string[] {
   const copies = listStages(instructions, args).flatMap((stage) => stage.copies);
-  return copies.flatMap(({ from, sources }) => (from === undefined ? sources : [])).slice(0, maxSources);
+  return copies.flatMap(({ isFromContext, sources }) => (isFromContext ? sources : [])).slice(0, maxSources);
+}
+
+/**
+ * Lists the copies of the image's stage, and of the stages that it needs.
+ * @param target the name of the image's stage; by default, it is the last one
+ */
+export function listUsedCopies(
+  instructions: readonly Instruction[],
+  args: Record<string, string>,
+  target?: string,
+): Copy[] {
+  const stages = listStages(instructions, args);
+  const findStages = (input: string) => stages.filter(({ name }, index) => input === name || input === `${index}`);
+  const used = new Set(target === undefined ? stages.slice(-1) : findStages(target.toLowerCase()));
+  for (const { inputs } of used) for (const stage of inputs.flatMap(findStages)) used.add(stage);
+  return [...used].flatMap(({ copies }) => copies);
 }
 
 function isHeredocOrUrl(source: string): boolean {

@@ -3,7 +3,7 @@ import { statSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { valueOr } from '#support/errors';
 import { readText } from './build-inputs.ts';
-import { listSources, listStages, parseInstructions, type Stage } from './dockerfile-syntax.ts';
+import { type Copy, listSources, listUsedCopies, parseInstructions } from './dockerfile-syntax.ts';
 import type { ImageSource } from './image.ts';
 import { listEntries } from './internal/list-entries.ts';
 import { isSelected, parseDocumentedRules } from './path-rules.ts';
@@ -37,8 +37,8 @@ export function readCopySources({ dockerfile, args }: Pick<ImageSource, 'dockerf
   return listSources(parseInstructions(readText(dockerfile) ?? ''), toArgumentValues(args));
 }
 
-export function readStages({ dockerfile, args }: Pick<ImageSource, 'dockerfile' | 'args'>): Stage[] {
-  return listStages(parseInstructions(readText(dockerfile) ?? ''), toArgumentValues(args));
+export function readUsedCopies({ dockerfile, args, target }: ImageSource): Copy[] {
+  return listUsedCopies(parseInstructions(readText(dockerfile) ?? ''), toArgumentValues(args), target);
 }
 
 /** A value from the shell may be a secret, so it must not reach a message. */

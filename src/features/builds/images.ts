@@ -18,6 +18,7 @@ import { imagesOf } from '../definitions/shape.ts';
 import { hashUnversionedInputs } from './build-inputs.ts';
 import type { BuiltImages, TargetUse } from './code-version.ts';
 import { markerOfBuild, withoutForcePull } from './configured-builds.ts';
+import { type IgnoredFile, listIgnoredFiles } from './ignored-files.ts';
 import { findDockerfile, type ImageSource, imageName } from './image.ts';
 import { type AttemptBuild, runBeforeCommands } from './internal/before-commands.ts';
 import { buildImage, type ProvidedImage } from './internal/build-image.ts';
@@ -57,6 +58,8 @@ export interface BuiltImage
   isPending?: boolean;
   /** Whether it is one of the options' `kept` images. */
   isKept?: boolean;
+  /** For a target, these are the ignored files as they were before the build. */
+  ignoredBeforeBuild?: readonly IgnoredFile[];
 }
 
 /** The images that one set of definitions needs. */
@@ -330,6 +333,7 @@ async function buildOne(
   step: StepHandle,
 ): Promise<void> {
   const { env, progress, signal } = context;
+  if (target && image.gitVersion !== undefined) image.ignoredBeforeBuild = (await listIgnoredFiles(image)).files;
   const { result, previous, ...provided } = await buildImage(image.name, image, {
     rebuild: policy !== 'missing',
     env,

@@ -48,6 +48,25 @@ export async function runDocker(
   );
 }
 
+/**
+ * Streams the binary output of a command. The command is ended if the caller stops reading.
+ * @throws Error with Docker's message if the command fails
+ */
+export async function* readDockerOutput(args: readonly string[], signal: AbortSignal): AsyncGenerator<Buffer> {
+  const { execa } = await import('execa');
+  const settings = { buffer: { stdout: false }, reject: false, stdin: 'ignore', cancelSignal: signal } as const;
+  const child = execa('docker', args, settings);
+  try {
+    yield* child.stdout;
+    const { failed, stderr, shortMessage } = await child;
+    signal.throwIfAborted();
+    if (failed) throw new Error(stderr.trim().split('\n').at(-1) || shortMessage);
+  } finally {
+    child.kill();
+    await child;
+  }
+}
+
 /** Lists the variables that choose Docker's engine and builder, or change what it builds. */
 export function listDockerVariables(): [string, string | undefined][] {
   return Object.entries(process.env).filter(([name]) => /^(DOCKER_|BUILDX_BUILDER$|SOURCE_DATE_EPOCH$)/.test(name));

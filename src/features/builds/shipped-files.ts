@@ -1,129 +1,147 @@
-// Finds the files that git ignores, and that an image has although no `COPY` names them, such as `.env` after `COPY . /app`.
-// A push is refused for these, so they must be certain. Where the Dockerfile leaves a doubt, the image itself is read.
-import { lstat, mkdtempDisposable, readdir, readFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+// Finds the files that git ignores, and that a layer of an image has although no `COPY` names them, such as `.env` after
+// `COPY . /app`. A `RUN` can move a file anywhere, so the layers are searched for the files' contents.
+import { createHash } from 'node:crypto';
+import { createReadStream, lstatSync } from 'node:fs';
 import { join, posix } from 'node:path';
+import { valueOr } from '#support/errors';
 import { fallBackTo } from '#support/ignored-errors';
-import { listContextFiles, listIgnored, readText } from './build-inputs.ts';
-import { baseWorkdir } from './dockerfile-syntax.ts';
+import { runStep } from '#support/steps/run-steps';
+import { gitIn } from '../checkout/run-git.ts';
+import type { OperationContext } from '../context.ts';
+import { describeFileState } from './build-inputs.ts';
+import { type IgnoredFile, isSensitive, listIgnoredFiles } from './ignored-files.ts';
 import { findOutermost } from './ignored-inputs.ts';
-import { readDockerignore, readStages } from './image-inputs.ts';
+import { readUsedCopies } from './image-inputs.ts';
 import type { BuiltImage } from './images.ts';
-import { type CopiedFile, traceUnnamedFiles } from './internal/copied-files.ts';
 import { listMatches } from './internal/missing-source.ts';
-import { isSelected, parseDocumentedRules } from './path-rules.ts';
-import { runDocker } from './run-docker.ts';
+import { createNamingTest } from './internal/named-files.ts';
+import { visitLayerFiles } from './internal/saved-image.ts';
+import { openStamp } from './internal/stamps.ts';
+import { readDockerOutput } from './run-docker.ts';
 
-/** Each file that is looked up in an image takes a call of `docker`. */
-const maxLookups = 20;
-
-/** The outermost ignored files, and folders with a slash at their end. Those that often have passwords come first. */
-interface IgnoredPaths {
+/** Both lists have the outermost ignored files, and folders with a slash at their end. Likely passwords come first. */
+export interface ShippedPaths {
   shipped: string[];
-  /** The image may have these, but they couldn't be looked up. */
+  /** A layer has files of these names, but the contents that the build got can't be read any more. */
   unchecked: string[];
 }
 
-export async function listUnnamedIgnoredPaths(image: BuiltImage, signal: AbortSignal): Promise<IgnoredPaths> {
-  const copied = await traceIgnoredFiles(image);
-  const isCertain = createCertaintyTest(image);
-  const certain = new Set(copied.filter(isCertain).map(({ root }) => root));
-  const doubtful = Map.groupBy(
-    copied.filter(({ root }) => !certain.has(root)),
-    ({ root }) => root,
-  );
-  // One file stands for each folder, in each place that it may have.
-  const samples = sortSensitiveFirst([...doubtful.keys()]).flatMap((root) => {
-    const files = doubtful.get(root)!;
-    return files.filter(({ path }) => path === files[0]!.path);
+interface Suspects {
+  /** The ignored files that no `COPY` names, except for those that are empty and were so before the build. */
+  unnamed: IgnoredFile[];
+  named: IgnoredFile[];
+  /** The files that were written, created or removed since the build began. */
+  changed: ReadonlySet<IgnoredFile>;
+}
+
+/** What the layers have of the files that may be a suspect. */
+interface LayerIndex {
+  sizes: Set<number>;
+  hashes: Set<string>;
+  /** The names of all files with content, without their folders. */
+  names: Set<string>;
+}
+
+/** @throws Error if the image, or the list of ignored files, can't be read */
+export async function findShippedPaths(context: OperationContext, image: BuiltImage): Promise<ShippedPaths> {
+  const { env, progress, signal } = context;
+  const suspects = await listSuspects(image);
+  const stamp = openStamp(env, image.folder, ['checked image', image.id]);
+  const states = suspects.unnamed.map((file) => [file.state, suspects.changed.has(file)]);
+  if (states.length === 0 || stamp.matches(states)) return { shipped: [], unchecked: [] };
+  const search = async () => compareWithLayers(image, suspects, await indexLayers(image, suspects, signal), signal);
+  const paths = await runStep(progress, `search ${image.name} for ignored files`, search, { signal });
+  if (paths.shipped.length + paths.unchecked.length === 0) await stamp.save(states);
+  return paths;
+}
+
+async function listSuspects(image: BuiltImage): Promise<Suspects> {
+  const { roots, files: present } = await listIgnoredFiles(image);
+  const earlier = image.ignoredBeforeBuild ?? present;
+  const byState = Map.groupBy([...earlier, ...present], ({ state }) => state);
+  const files = [...byState.values()].map(([file]) => file!);
+  const changed = new Set(files.filter(({ state }) => byState.get(state)!.length === 1));
+  const isNamed = await readNamingTest(image, roots);
+  const unnamed = files.filter((file) => !isNamed(file) && (file.size > 0 || changed.has(file)));
+  return { unnamed, named: present.filter(isNamed), changed };
+}
+
+async function readNamingTest(image: BuiltImage, roots: ReadonlySet<string>): Promise<(file: IgnoredFile) => boolean> {
+  const copies = readUsedCopies(image);
+  const isIgnored = (path: string) => roots.has(findOutermost(roots, path).replace(/\/$/, ''));
+  const exclusiveSources = new Set<string>();
+  for (const source of copies.flatMap(({ isFromContext, sources }) => (isFromContext ? sources : [])))
+    if ((await listMatches(image.folder, source)).every(isIgnored)) exclusiveSources.add(source);
+  return createNamingTest(copies, exclusiveSources);
+}
+
+async function indexLayers({ id }: BuiltImage, { unnamed }: Suspects, signal: AbortSignal): Promise<LayerIndex> {
+  const suspectSizes = new Set(unnamed.map(({ size }) => size));
+  const index: LayerIndex = { sizes: new Set(), hashes: new Set(), names: new Set() };
+  await using archive = readDockerOutput(['save', id], signal);
+  await visitLayerFiles(archive, async ({ name, size }, content) => {
+    if (size === 0) return;
+    index.names.add(Buffer.from(posix.basename(name), 'latin1').toString());
+    if (!suspectSizes.has(size)) return;
+    index.sizes.add(size);
+    index.hashes.add(await hashChunks(content));
   });
-  const found = await selectFilesInImage(image, samples.slice(0, maxLookups), signal);
-  const listRoots = (files: readonly CopiedFile[]) => [...new Set(files.map(({ root }) => root))];
+  return index;
+}
+
+async function compareWithLayers(
+  { folder }: BuiltImage,
+  { unnamed, named, changed }: Suspects,
+  layers: LayerIndex,
+  signal: AbortSignal,
+): Promise<ShippedPaths> {
+  const found = new Map<IgnoredFile, string>();
+  const uncertain = new Set(unnamed.filter((file) => changed.has(file)));
+  for (const file of unnamed.filter(({ size }) => layers.sizes.has(size))) {
+    signal.throwIfAborted();
+    const hash = await hashFile(join(folder, file.path));
+    if (hash !== undefined && layers.hashes.has(hash)) found.set(file, hash);
+    else if (hash === undefined || readState(folder, file.path) !== file.state) uncertain.add(file);
+  }
+  const sizes = new Set([...found.keys()].map(({ size }) => size));
+  const intended = sizes.size > 0 ? await hashIntendedFiles(folder, named, sizes) : new Set();
   return {
-    shipped: sortSensitiveFirst([...certain, ...listRoots(found ?? [])]),
-    unchecked: listRoots(samples.slice(found ? maxLookups : 0)),
+    shipped: listRoots([...found].flatMap(([file, hash]) => (intended.has(hash) ? [] : file))),
+    unchecked: listRoots([...uncertain].filter(({ path }) => layers.names.has(posix.basename(path)))),
   };
 }
 
-const isSensitive = (path: string): boolean => /\.env|secret|credential|\.(pem|key|npmrc)$/i.test(path);
-
-function sortSensitiveFirst(paths: readonly string[]): string[] {
-  return [...paths.filter(isSensitive), ...paths.filter((path) => !isSensitive(path))];
-}
-
-async function traceIgnoredFiles(image: BuiltImage): Promise<CopiedFile[]> {
-  const roots = new Set(await listIgnored(image.folder));
-  // The empty path means that git can't tell the context's files apart.
-  if (roots.has('')) return [];
-  const entries = await listContextFiles(image, [...roots]);
-  if (entries.length === 0) return [];
-  for (const folder of await listPlaceholderFolders(image.folder, roots)) roots.add(folder);
-  const files = entries.map(({ path }) => ({ path, root: findOutermost(roots, path) }));
-  const stages = readStages(image);
-  const isIgnored = (path: string) => roots.has(findOutermost(roots, path).replace(/\/$/, ''));
-  const namingSources = new Set<string>();
-  for (const { from, sources } of stages.flatMap(({ copies }) => copies))
-    for (const source of from === undefined ? sources : [])
-      if ((await listMatches(image.folder, source)).every(isIgnored)) namingSources.add(source);
-  return traceUnnamedFiles(stages, files, namingSources, image.target);
-}
-
-/**
- * Lists the folders in which git ignores everything but a file such as `.gitkeep`. They count as ignored themselves, unless
- * they seem to hold passwords.
- */
-async function listPlaceholderFolders(context: string, roots: ReadonlySet<string>): Promise<string[]> {
-  const folders: string[] = [];
-  for (const folder of new Set([...roots].map((root) => posix.dirname(root)))) {
-    const names = folder === '.' ? [] : await readdir(join(context, folder));
-    const isOutput = (name: string) => roots.has(`${folder}/${name}`) || /^\.(gitkeep|keep|gitignore)$/.test(name);
-    if (names.length > 0 && names.every(isOutput) && !names.some(isSensitive)) folders.push(folder);
+/** Hashes the tracked and the named files of these sizes. An ignored copy of such a file reveals nothing. */
+async function hashIntendedFiles(
+  folder: string,
+  named: readonly IgnoredFile[],
+  sizes: ReadonlySet<number>,
+): Promise<Set<string | undefined>> {
+  const tracked = `${await gitIn(folder)(['ls-files', '--recurse-submodules', '-z', '--', ':/'])}`.split('\0');
+  const hashes = new Set<string | undefined>();
+  for (const path of [...tracked, ...named.map((file) => file.path)]) {
+    // A tracked link to an ignored file doesn't make that file's content tracked. `join` would resolve `..` as text.
+    const stats = valueOr(() => lstatSync(`${folder}/${path}`), undefined);
+    if (stats?.isFile() && sizes.has(stats.size)) hashes.add(await hashFile(`${folder}/${path}`));
   }
-  return folders;
+  return hashes;
 }
 
-/** Docker's builders differ in which ignore file they read, and an image that was built earlier has other files. */
-function createCertaintyTest(image: BuiltImage): (file: CopiedFile) => boolean {
-  if (image.provenance !== 'current' || image.isKept) return () => false;
-  const isIgnoredByBuildKit = readDockerignore(image);
-  const classicRules = parseDocumentedRules(readText(join(image.folder, '.dockerignore')) ?? '');
-  return ({ path, isDirect }) =>
-    isDirect && !isIgnoredByBuildKit(join(image.folder, path)) && !isSelected(classicRules, path);
+function readState(folder: string, path: string): string | undefined {
+  return valueOr(() => describeFileState({ path, stats: lstatSync(join(folder, path)) }), undefined);
 }
 
-/**
- * Selects the files that the image has with the same content. The container for reading them is never started.
- * @returns undefined if the image can't be read
- */
-async function selectFilesInImage(
-  { id, name, folder }: BuiltImage,
-  files: readonly CopiedFile[],
-  signal: AbortSignal,
-): Promise<CopiedFile[] | undefined> {
-  if (files.length === 0) return [];
-  const created = await runDocker(['create', '--network', 'none', id || name, 'true']);
-  if (created.code !== 0) return undefined;
-  const container = created.stdout.trim();
-  const workdir = (await runDocker(['inspect', '--format', '{{.Config.WorkingDir}}', container])).stdout.trim();
-  const found: CopiedFile[] = [];
-  try {
-    await using copies = await mkdtempDisposable(join(tmpdir(), 'devcluster-image-'));
-    for (const [i, file] of files.entries()) {
-      // A later `WORKDIR` hides the base image's working folder, which is often the root.
-      const paths = new Set([workdir, ''].map((each) => file.imagePath.replace(baseWorkdir, () => each)));
-      for (const [j, path] of [...paths].entries()) {
-        const copy = join(copies.path, `${i}-${j}`);
-        await runDocker(['cp', `${container}:${path}`, copy], { signal });
-        if (await haveSameContent(copy, join(folder, file.path)).catch(fallBackTo(false))) found.push(file);
-      }
-    }
-    return found;
-  } finally {
-    await runDocker(['rm', '--volumes', container]);
-  }
+function hashFile(file: string): Promise<string | undefined> {
+  return hashChunks(createReadStream(file)).catch(fallBackTo(undefined));
 }
 
-async function haveSameContent(first: string, second: string): Promise<boolean> {
-  const [a, b] = await Promise.all([lstat(first), lstat(second)]);
-  return a.isFile() && b.isFile() && a.size === b.size && (await readFile(first)).equals(await readFile(second));
+async function hashChunks(chunks: AsyncIterable<Buffer>): Promise<string> {
+  const hash = createHash('sha256');
+  for await (const chunk of chunks) hash.update(chunk);
+  return hash.digest('base64');
+}
+
+function listRoots(files: readonly IgnoredFile[]): string[] {
+  const roots = [...new Set(files.map(({ root }) => root))];
+  return [...roots.filter(isSensitive), ...roots.filter((root) => !isSensitive(root))];
 }

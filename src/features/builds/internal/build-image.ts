@@ -98,6 +98,10 @@ async function buildAndInspect({ name, source }: BuildPlan, tag: string, options
   await runBuild(name, source, options, tag);
   // The next save doesn't interrupt this reading, since `--watch` only removes the images that it has learnt of.
   const image = await inspectImage(tag, createTimeoutSignal(inspectTimeoutMs));
+  if (!image && options.isPushed)
+    throw new DevclusterError('missing', 'IMAGE_NOT_CHECKED', `${name} isn't pushed, since Docker can't inspect it`, {
+      hint: `Another program may have removed it. ${capitalize(describeNextAttempt('deploy again'))}.`,
+    });
   if (!image)
     options.warn?.(`Docker can't inspect ${name} after its build, so tasks that run an image of that name may stay.`);
   return image ?? { id: '', content: '' };

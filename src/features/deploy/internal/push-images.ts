@@ -1,7 +1,8 @@
 // Pushes the built images to their registry for a target. The user's own cluster has them already.
 
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { DevclusterError } from '#support/errors';
+import { DevclusterError, messageOf } from '#support/errors';
 import { runSteps, type StepHandle } from '#support/steps/run-steps';
 import { readText } from '../../builds/build-inputs.ts';
 import type { BuiltImage } from '../../builds/images.ts';
@@ -14,23 +15,51 @@ const maxNamedFiles = 10;
 /**
  * Refuses an image with files that the user may not mean to ship, and warns of its architecture. That precedes the
  * question whether to deploy.
- * @throws DevclusterError usage / IMAGE_HAS_IGNORED_FILES
+ * @throws DevclusterError usage / IMAGE_HAS_IGNORED_FILES, missing / IMAGE_NOT_CHECKED
  */
-export async function checkBeforePush({ env, progress, signal }: OperationContext, image: BuiltImage): Promise<void> {
-  const { name, architecture = 'amd64' } = image;
-  const { listUnnamedIgnoredPaths } = await import('../../builds/shipped-files.ts');
-  const { shipped, unchecked } = await listUnnamedIgnoredPaths(image, signal);
+export async function checkBeforePush(context: OperationContext, image: BuiltImage): Promise<void> {
+  await assertNoIgnoredFiles(context, image);
+  warnOfArchitecture(context, image);
+}
+
+async function assertNoIgnoredFiles(context: OperationContext, image: BuiltImage): Promise<void> {
+  const { name } = image;
+  const dockerignore = nameIgnoreFiles(image);
+  const { findShippedPaths } = await import('../../builds/shipped-files.ts');
+  const { shipped, unchecked } = await findShippedPaths(context, image).catch((cause: unknown) => {
+    context.signal.throwIfAborted();
+    const message = `${name} isn't pushed, since it can't be searched for files that git ignores: ${messageOf(cause)}`;
+    throw new DevclusterError('missing', 'IMAGE_NOT_CHECKED', message, {
+      hint: `Check that \`docker save\` works for it, and that Docker has free space.\nNo search is needed once the ignored files that no COPY names are listed in ${dockerignore}.`,
+      cause,
+    });
+  });
   if (shipped.length > 0)
     throw new DevclusterError(
       'usage',
       'IMAGE_HAS_IGNORED_FILES',
       `${name} isn't pushed, since it has files that git ignores: ${formatPaths(shipped)}`,
       {
-        hint: `Everybody who can pull the image could read them. List them in ${join(image.folder, '.dockerignore')}.\nIf the image needs one, name it in a COPY of its own, as in \`COPY target/app.jar /app/\`.`,
+        hint: `Everybody who can pull the image could read them, even if a later step deletes them. List them in ${dockerignore}, also if the build makes the same files itself.\nIf the image needs one, name it in a COPY of its own, as in \`COPY target/app.jar /app/\`.`,
       },
     );
   if (unchecked.length > 0)
-    progress.warn(`${name} may have files that git ignores: ${formatPaths(unchecked)}. List them in .dockerignore.`);
+    throw new DevclusterError(
+      'missing',
+      'IMAGE_NOT_CHECKED',
+      `${name} isn't pushed, since it may have ignored files that have changed during its build, or can't be read: ${formatPaths(unchecked)}`,
+      { hint: `List them in ${dockerignore}, or deploy again while nothing writes to them.` },
+    );
+}
+
+/** BuildKit reads only the Dockerfile's own ignore file if there is one. */
+function nameIgnoreFiles({ folder, dockerfile }: BuiltImage): string {
+  const [shared, own] = [join(folder, '.dockerignore'), `${dockerfile}.dockerignore`];
+  return existsSync(own) ? `${shared} and ${own}` : shared;
+}
+
+function warnOfArchitecture({ env, progress }: OperationContext, image: BuiltImage): void {
+  const { name, architecture = 'amd64' } = image;
   const lastStage =
     readText(image.dockerfile)
       ?.match(/^[ \t]*FROM\s.*/gim)

@@ -91,63 +91,6 @@ describe('for a target', () => {
     expect(await name('never')).toMatch(/^devcluster\//);
   });
 
-  it('names a .env first among many ignored files, and none that Docker ignores', async () => {
-    const logs = Object.fromEntries([...'abcdefghijk'].map((name) => [`${name}.log`, '']));
-    const files = { ...logs, 'z.env': '', '.gitignore': '*.log\n*.env', '.dockerignore': 'a.log' };
-    const { context, image } = await createProject({ ...files, Dockerfile: 'FROM scratch\nCOPY . /app' });
-    await expect(checkBeforePush(context, image)).rejects.toMatchObject({
-      code: 'IMAGE_HAS_IGNORED_FILES',
-      message: expect.stringMatching(/: z\.env, b\.log, .* and 1 more$/),
-      hint: expect.stringMatching(/\.dockerignore.*COPY/s),
-    });
-  });
-
-  it.each([
-    ['COPY dist /app', undefined],
-    ['COPY dist/* /app/', undefined],
-    ['COPY . /app', 'dist/'],
-  ])('with a placeholder in its output folder, an image of %j is refused for: %s', async (step, paths) => {
-    const files = { '.gitignore': 'dist/*\n!dist/.gitkeep', 'dist/.gitkeep': '', 'dist/a.js': '' };
-    const { context, image } = await createProject({ ...files, Dockerfile: `FROM scratch\n${step}` });
-    const refusal = await checkBeforePush(context, image).catch((error: Error) => error.message);
-    expect(refusal?.split('git ignores: ')[1]).toBe(paths);
-  });
-
-  it("warns of a file from a base image's working folder if the image can't be read", async () => {
-    const Dockerfile = 'FROM composer\nCOPY . .\nFROM php\nCOPY --from=0 /app /var/www';
-    const { context, image, warnings } = await createProject({ '.gitignore': '.env', '.env': 'A=1', Dockerfile });
-    await checkBeforePush(context, image);
-    expect(warnings).toEqual([expect.stringContaining('may have files that git ignores: .env.')]);
-  });
-
-  it.each([
-    ['COPY . /app', '.env, a.jar, src/local.yml, target/'],
-    ['ADD ["./", "/app"]', '.env, a.jar, src/local.yml, target/'],
-    ['COPY * /app/', '.env, a.jar, src/local.yml, target/'],
-    ['COPY .env* /app/', '.env'],
-    ['COPY src /app', 'src/local.yml'],
-    ['ARG DIR=src\nCOPY $DIR/*.yml /app/', 'src/local.yml'],
-    ['COPY . /app\nCOPY target a.jar /lib/', '.env, src/local.yml'],
-    ['COPY src /app\nRUN rm /app/local.yml\nFROM First', 'src/local.yml'],
-    ['COPY src/main.yml /app/', undefined],
-    ['COPY .env src/local.yml /app/', undefined],
-    ['COPY target/app.jar /app/', undefined],
-    ['COPY target/*.jar *.jar /app/', undefined],
-    ['COPY target/ /app', undefined],
-    ['COPY . /app\nFROM scratch\nCOPY --from=first /app/out /app', undefined],
-    ['WORKDIR /app\nCOPY . .\nFROM scratch\nCOPY --from=0 /app/target /app', undefined],
-  ])('an image of %j is refused for: %s', async (steps, paths) => {
-    const { context, image } = await createProject({
-      ...Object.fromEntries(
-        ['.env', '.env.example', 'a.jar', 'target/app.jar', 'src/main.yml', 'src/local.yml'].map((path) => [path, '']),
-      ),
-      '.gitignore': '.env\n/*.jar\ntarget/\nlocal.yml',
-      Dockerfile: `FROM scratch AS first\n${steps}`,
-    });
-    const refusal = await checkBeforePush(context, image).catch((error: Error) => error.message);
-    expect(refusal?.split('git ignores: ')[1] ?? refusal).toBe(paths);
-  });
-
   it.each([
     ['FROM scratch', {}, 1],
     ['FROM --platform=$BUILDPLATFORM scratch', {}, 1],
