@@ -275,7 +275,7 @@ describe.skipIf(none)('the image of a version', () => {
     await push();
   });
 
-  it('keeps its pushed tag without a record of the push, until --build replaces it', async () => {
+  it('keeps its pushed tag without a record of the push or the image, and with --build', async () => {
     const project = createProject('shipped', { dockerfile: 'COPY . /app\nCOPY out /app/out' });
     const { shell, push, readRegistry } = project;
     await push();
@@ -292,6 +292,11 @@ describe.skipIf(none)('the image of a version', () => {
     const rollBack = () => project.devcluster('rollback', project.remoteId, ...project.target, '--to', version);
     expect(await rollBack()).not.toContain('warning');
     await push('--build');
-    expect(await rollBack()).toContain('has since been pushed with other content');
+    expect(await rollBack()).not.toContain('warning');
+    shell(`echo third >out/jar; rm -r ${project.cache}`);
+    shell(`docker rmi --no-prune ${project.remote.at(-1)}:$(git rev-parse HEAD)`);
+    await push();
+    const files = await readRegistry();
+    expect([files[0], files.at(-1)]).toEqual(['first third', 'first first']);
   });
 });

@@ -183,7 +183,7 @@ export const errorCodes = {
     IMAGE_HAS_IGNORED_FILES:
       'An image for a target has files that git ignores. List them in `.dockerignore`, or name them in a `COPY`.',
     IMAGE_NOT_CHECKED: "An image for a target can't be searched for files that git ignores, so it isn't pushed.",
-    IMAGE_PUSH_FAILED: '`docker push` failed. The message has its last lines.',
+    IMAGE_PUSH_FAILED: "An image can't be pushed. If `docker push` has failed, the message has its last lines.",
     NO_GIT: "The command needs `git`, which isn't installed.",
     NOT_A_REPOSITORY: "The command needs a commit, but the folder isn't in a git repository.",
     NO_COMMIT: 'The command needs a commit, but the repository has none yet.',

@@ -16,8 +16,8 @@ export interface ImageIdentity {
 
 /** Says that a version on the target names a tag, or may do so. */
 export interface TargetUse {
-  /** The content with which the latest such version was deployed, if its labels tell. */
-  content?: string | undefined;
+  /** The contents that all such versions were deployed with. It is empty if they differ, or if their labels don't tell. */
+  contents: readonly string[];
 }
 
 /** The images of one deployment, by name. An empty field is unknown, and an image without an id isn't pinned. */

@@ -22,7 +22,7 @@ import { type IgnoredFile, listIgnoredFiles } from './ignored-files.ts';
 import { findDockerfile, type ImageSource, imageName } from './image.ts';
 import { type AttemptBuild, runBeforeCommands } from './internal/before-commands.ts';
 import { buildImage, type ProvidedImage } from './internal/build-image.ts';
-import { planBuild } from './internal/build-plan.ts';
+import { type PlanBuildOptions, planBuild } from './internal/build-plan.ts';
 import { withCheckoutLock } from './internal/checkout-lock.ts';
 import { chooseTag } from './internal/pushed-tags.ts';
 import { warnOfOtherCheckout } from './other-checkout.ts';
@@ -35,7 +35,7 @@ export interface ImageOptions {
   /** The name of `{{image}}` without a tag. By default, it is named after its folder. */
   repository?: string | undefined;
   /** It is set if the images are pushed for a target. */
-  target?: { findUse(name: string): Promise<TargetUse | undefined> } | undefined;
+  target?: { findUse(name: string, appIds: readonly string[]): Promise<TargetUse | undefined> } | undefined;
   /** Is called for each image before it is built. */
   onImage?: (source: ImageSource) => void;
   /** Is called after each build. `previous` is the image that had the name before, which may be the same. */
@@ -74,6 +74,8 @@ export interface ImageSet {
   images: BuiltImage[];
   /** The names of the images of `build`, by their markers. */
   names: Map<string, string>;
+  /** The ids of the apps and pods that get the images, once their definitions are rendered. */
+  appIds: readonly string[];
   /** The errors that `attempt` has returned, by the image's name or, if it hasn't got one, its marker. */
   errors: Map<string, unknown>;
 }
@@ -92,7 +94,7 @@ export function createImageSet(context: OperationContext, options: ImageOptions,
       );
     return states.get(path)!;
   };
-  return { context, options, local, git, images: [], names: new Map(), errors: new Map() };
+  return { context, options, local, git, images: [], names: new Map(), appIds: [], errors: new Map() };
 }
 
 /**
@@ -284,18 +286,19 @@ export async function buildImages(set: ImageSet): Promise<void> {
 }
 
 /** The first failure stops the other builds. */
-async function buildTogether({ context, options }: ImageSet, images: readonly BuiltImage[]): Promise<void> {
+async function buildTogether(set: ImageSet, images: readonly BuiltImage[]): Promise<void> {
+  const { context, options } = set;
   const failure = new AbortController();
   const signal = AbortSignal.any([context.signal, failure.signal]);
   const { progress } = context;
   const stoppableContext = { ...context, signal };
   const steps = images.map((image) => {
-    if (options.build === 'never') return { run: () => inspectOne(stoppableContext, image, options) };
+    if (options.build === 'never') return { run: () => inspectOne(stoppableContext, image, set) };
     return {
       title: `image ${progress.isBrief ? repositoryOf(image.name) : image.name}`,
       isEnabled: () => !signal.aborted,
       run: (step: StepHandle) =>
-        buildOne(stoppableContext, image, options, step).catch((error: unknown) => {
+        buildOne(stoppableContext, image, set, step).catch((error: unknown) => {
           // A build that was stopped because another one has failed is no failure of its own.
           if (signal.aborted) step.dismiss();
           failure.abort(error);
@@ -309,30 +312,33 @@ async function buildTogether({ context, options }: ImageSet, images: readonly Bu
   signal.throwIfAborted();
 }
 
+function describeTarget({
+  options: { target },
+  appIds,
+}: ImageSet): Pick<PlanBuildOptions, 'isPushed' | 'findTargetUse'> {
+  return target ? { isPushed: true, findTargetUse: (name) => target.findUse(name, appIds) } : {};
+}
+
 /** Notes whether a build would change the image. Showing the changes must also work without Docker. */
 async function inspectOne(
   { env, progress, signal }: OperationContext,
   image: BuiltImage,
-  { target }: ImageOptions,
+  set: ImageSet,
 ): Promise<void> {
   signal.throwIfAborted();
-  const options = { env, signal, rebuild: false, isPushed: target !== undefined, findTargetUse: target?.findUse };
+  const options = { env, signal, rebuild: false, ...describeTarget(set) };
   const plan = await planBuild(image.name, image, options).catch(fallBackTo(undefined));
   image.isPending ||= !plan?.usable;
   if (!plan?.existing) return;
   image.content = (plan.usable ?? plan.existing).content;
   if (plan.warning) progress.warn(plan.warning);
-  if (plan.usable) image.name = chooseTag(image.name, image.content, plan.pushedContents);
+  if (plan.usable) image.name = chooseTag(image.name, image.content, plan.allowedContents);
   else progress.note(`${image.name} will be built again, and its apps' tasks are replaced if that changes it`);
 }
 
-async function buildOne(
-  context: OperationContext,
-  image: BuiltImage,
-  { build: policy, target, onBuilt }: ImageOptions,
-  step: StepHandle,
-): Promise<void> {
+async function buildOne(context: OperationContext, image: BuiltImage, set: ImageSet, step: StepHandle): Promise<void> {
   const { env, progress, signal } = context;
+  const { build: policy, target, onBuilt } = set.options;
   if (target && image.gitVersion !== undefined) image.ignoredBeforeBuild = (await listIgnoredFiles(image)).files;
   const { result, previous, ...provided } = await buildImage(image.name, image, {
     rebuild: policy !== 'missing',
@@ -340,8 +346,7 @@ async function buildOne(
     pull: policy === 'pull',
     signal,
     onLine: step.update,
-    isPushed: target !== undefined,
-    findTargetUse: target?.findUse,
+    ...describeTarget(set),
     warn: progress.warn,
     note: progress.note,
     deferCleanup: (cleanup) => deferCleanup(context, cleanup),

@@ -20,6 +20,7 @@ import { allApps, type Definitions, describeRedefinitions } from '../definitions
 import type { LocalSettings } from '../definitions/local-settings.ts';
 import type { DefinitionFile } from '../definitions/parse.ts';
 import { type RenderedDefinitions, renderDefinitions } from '../definitions/render.ts';
+import { imagesOf } from '../definitions/shape.ts';
 import { escapeGoTemplates, listTemplateRoots } from '../definitions/template.ts';
 import { assertImagesFilledIn } from '../preflight/placeholders.ts';
 import type { ClusterValues } from './cluster-values.ts';
@@ -204,6 +205,10 @@ async function renderAndBuild(
   if (isolation?.files.size)
     imageSet.images = imageSet.images.filter(({ name }) => JSON.stringify(definitions).includes(name));
   await options.onAccepted?.([...templates, ...(options.objects ?? [])]);
+  imageSet.appIds = definitions
+    .flatMap(allApps)
+    .filter(({ definition }) => imagesOf(definition).some((name) => imageSet.images.some((each) => each.name === name)))
+    .map(({ id }) => id);
   await buildImages(imageSet);
   if (isolation) failAppsWithoutImage(isolation, definitions, imageSet);
   const images = imageSet.images.filter(({ name }) => !imageSet.errors.has(name));

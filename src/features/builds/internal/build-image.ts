@@ -62,7 +62,7 @@ async function provideImage(plan: BuildPlan, claim: NameClaim, options: BuildOpt
   if (plan.usable) return useExisting(plan, plan.usable, options);
   try {
     // If the name was pushed, the image's content decides whether it gets that name.
-    const isNameCertain = claim.isExclusive && plan.isNameFree && plan.pushedContents.length === 0;
+    const isNameCertain = claim.isExclusive && plan.isNameFree && plan.allowedContents === undefined;
     if (isNameCertain) return await buildUnderFreeName(plan, options);
     return await claim.withTemporaryTag((tag) => buildAndRename(plan, tag, options));
   } catch (error) {
@@ -82,7 +82,7 @@ async function useExisting(
   image: NonNullable<BuildPlan['usable']>,
   options: BuildOptions,
 ): Promise<ProvidedImage> {
-  const name = chooseTag(plan.name, image.content, plan.pushedContents);
+  const name = chooseTag(plan.name, image.content, plan.allowedContents);
   if (name !== plan.name || image.id !== plan.existing?.id) await tagImage(image.id, name, options.signal);
   if (name !== plan.name) await recordSubstitute(plan, { ...image, name }, options);
   return { ...image, name, result: 'present' };
@@ -111,11 +111,13 @@ async function buildAndInspect({ name, source }: BuildPlan, tag: string, options
 async function buildAndRename(plan: BuildPlan, temporaryTag: string, options: BuildOptions): Promise<ProvidedImage> {
   const { signal } = options;
   const built = await buildAndInspect(plan, temporaryTag, options);
-  const name = chooseTag(plan.name, built.content, plan.pushedContents);
+  const name = chooseTag(plan.name, built.content, plan.allowedContents);
   const previous = await inspectImage(name, signal);
-  const image = previous && (await canStandIn(plan, previous, built, signal)) ? previous : built;
+  const image = previous && (await canStandIn(plan, previous, built, options)) ? previous : built;
   if (image === built) await tagImage(temporaryTag, name, signal);
   if (name !== plan.name) await recordSubstitute(plan, { ...image, name }, options);
+  // The next deployment would otherwise go back to an image that was pulled or loaded under the planned name.
+  if (name !== plan.name && options.rebuild) await tagImage(image.id, plan.name, signal);
   await recordBuild(plan, name, image, options);
   return describeBuild(name, image, previous);
 }
@@ -125,10 +127,10 @@ async function canStandIn(
   plan: BuildPlan,
   previous: LocalImage,
   built: LocalImage,
-  signal: AbortSignal,
+  { rebuild, signal }: BuildOptions,
 ): Promise<boolean> {
   if (previous.content !== built.content || previous.architecture !== built.architecture) return false;
-  if (previous.id === built.id || plan.pushedContents.length > 0) return true;
+  if (previous.id === built.id || (plan.allowedContents !== undefined && !rebuild)) return true;
   // An image from elsewhere gives way, since it would never be built again after an edit.
   return (await findOrigin(previous.id, signal)) === 'here';
 }
@@ -143,7 +145,7 @@ async function recordSubstitute(plan: BuildPlan, image: NamedImage, options: Bui
   await plan.record.update({ substitute: image.name });
   options.warn?.(
     `${plan.name} was pushed with other content, or may have been, and a rollback needs that. ` +
-      `So this image's tag ends in -${image.content}. A file that git ignores or a base image may have changed; --build replaces the tag.`,
+      `So this image's tag ends in -${image.content}. A file that git ignores or a base image may have changed.`,
   );
 }
 

@@ -7,12 +7,12 @@ import type { ImageSource } from '../image.ts';
 import { type ImageRecordFile, openImageRecord } from '../image-record.ts';
 import { findOrigin, inspectImage, type LocalImage, lookUpImage, type NamedImage } from '../inspect-image.ts';
 import { type BuildStamp, openBuildStamp } from './build-stamp.ts';
-import { listPushedContents, wasPushed } from './pushed-tags.ts';
+import { type AllowedContents, listAllowedContents, type PushEvidence, wasPushed } from './pushed-tags.ts';
 
 export interface PlanBuildOptions {
   env: Variables;
   signal: AbortSignal;
-  /** Builds even if nothing has changed, and replaces the tag even if it was pushed. */
+  /** Builds even if nothing has changed, and replaces a pushed tag unless a version on the target names it. */
   rebuild: boolean;
   /** Whether the image goes to a registry. */
   isPushed?: boolean;
@@ -36,8 +36,8 @@ export interface BuildPlan {
   usable?: LocalImage & { provenance: 'current' | 'earlier' | 'foreign' };
   /** The clean commit's latest image, if it may stand in for one of the present ignored files. */
   reusable?: NamedImage | undefined;
-  /** The contents that the name may have in its registry. Any other content needs another tag. */
-  pushedContents: readonly string[];
+  /** Any other content needs another tag. */
+  allowedContents: AllowedContents;
   warning?: string;
 }
 
@@ -45,16 +45,20 @@ export interface BuildPlan {
 export async function planBuild(name: string, source: ImageSource, options: PlanBuildOptions): Promise<BuildPlan> {
   const { env, signal, isPushed = false } = options;
   const record = openImageRecord(env, source.folder, name);
-  const { substitute: substituteName } = record.read();
-  const [{ image: existing, isMissing: isNameFree }, substitute, stamp, ignored] = await Promise.all([
+  const { substitute: substituteName, pushed: recorded } = record.read();
+  const [{ image: existing, isMissing: isNameFree }, substitute, stamp, ignored, target] = await Promise.all([
     lookUpImage(name, signal),
     substituteName ? inspectImage(substituteName, signal) : undefined,
     openBuildStamp(name, source, options),
     source.gitVersion === undefined ? undefined : readIgnoredInputs(source),
+    options.findTargetUse?.(name),
   ]);
-  const inputs = { name, source, stamp, record, ignored, existing, isNameFree, pushedContents: [] };
+  // What the target's versions need holds for every image, wherever it has come from.
+  const inputs = { name, source, stamp, record, ignored, existing, isNameFree, allowedContents: target?.contents };
   const known = existing ?? substitute;
-  if (!known || options.rebuild) return inputs;
+  if (options.rebuild) return inputs;
+  if (!known)
+    return isPushed ? { ...inputs, allowedContents: listAllowedContents({ name, recorded, target }, true) } : inputs;
 
   const isStamped = stamp.matches(known.id);
   const origin = isStamped || !existing ? 'here' : await findOrigin(name, signal);
@@ -62,12 +66,13 @@ export async function planBuild(name: string, source: ImageSource, options: Plan
 
   const stampedSubstitute = substitute && stamp.matches(substitute.id) ? substitute : undefined;
   const stamped = isStamped ? known : stampedSubstitute;
-  const evidence = await gatherPushEvidence({ ...known, name }, source, options);
-  const plan: BuildPlan = { ...inputs, origin, stamped, pushedContents: listPushedContents(evidence, isPushed) };
+  const allowedContents = listAllowedContents({ name, existing: known, recorded, target }, isPushed);
+  const plan: BuildPlan = { ...inputs, origin, stamped, allowedContents };
   if (stamped && stamp.bases) {
     // Running the image that has the name replaces nothing, unless it is pushed.
-    const pushedContents = stamped === existing && !isPushed ? [] : plan.pushedContents;
-    return { ...plan, pushedContents, usable: { ...stamped, provenance: 'current' } };
+    const isHarmless = stamped === existing && !isPushed;
+    const usable = { ...stamped, provenance: 'current' } as const;
+    return { ...plan, usable, allowedContents: isHarmless ? undefined : allowedContents };
   }
   return planReuse(plan, substituteName ? substitute : existing, options);
 }
@@ -76,7 +81,7 @@ async function gatherPushEvidence(
   existing: NamedImage,
   { folder }: ImageSource,
   { env, findTargetUse }: PlanBuildOptions,
-) {
+): Promise<PushEvidence> {
   const { name } = existing;
   return {
     name,

@@ -4,11 +4,14 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { DevclusterError, messageOf } from '#support/errors';
 import { runSteps, type StepHandle } from '#support/steps/run-steps';
+import type { MarathonClient } from '../../../clients/marathon.ts';
+import { fetchDeployedDefinitions } from '../../../clients/workloads.ts';
 import { readText } from '../../builds/build-inputs.ts';
 import type { BuiltImage } from '../../builds/images.ts';
 import { pushBuiltImage } from '../../builds/push-image.ts';
 import type { OperationContext } from '../../context.ts';
 import type { Destination } from '../../targets/destination.ts';
+import { findUse } from '../../versions/target-tags.ts';
 
 const maxNamedFiles = 10;
 
@@ -79,13 +82,28 @@ function formatPaths(paths: readonly string[]): string {
 
 export async function pushImages(
   { env, progress, signal }: OperationContext,
-  { cluster }: Destination,
+  { cluster, marathon }: Destination,
   images: readonly BuiltImage[],
 ): Promise<void> {
   if (cluster) return;
+  await assertTagsStillFree(marathon, images);
   const steps = images.map((image) => ({
     title: `push ${image.name}`,
     run: (step: StepHandle) => pushBuiltImage(env, image, { signal, onLine: step.update }),
   }));
   await runSteps(progress, steps, { signal });
+}
+
+/** Another machine may have deployed the same commit during the build, or while the user was asked. */
+async function assertTagsStillFree(marathon: MarathonClient, images: readonly BuiltImage[]): Promise<void> {
+  // Any other name ends in its content's hash.
+  const plainlyNamed = images.filter(({ name, plannedName }) => name === plannedName);
+  if (plainlyNamed.length === 0) return;
+  const apps = [...(await fetchDeployedDefinitions(marathon)).values()];
+  const taken = plainlyNamed.find(({ name, content }) => findUse(apps, name)?.contents.includes(content) === false);
+  if (!taken) return;
+  const message = `${taken.name} isn't pushed, since the target has meanwhile got other content under that tag`;
+  throw new DevclusterError('missing', 'IMAGE_PUSH_FAILED', message, {
+    hint: 'Deploy again, and the image gets a tag of its own.',
+  });
 }

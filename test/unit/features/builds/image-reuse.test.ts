@@ -3,6 +3,7 @@ import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { type ImageSource, imageLabels } from '../../../../src/features/builds/image.ts';
+import { openImageRecord } from '../../../../src/features/builds/image-record.ts';
 import { fetchEngineLabel, findOrigin, hashImageContent } from '../../../../src/features/builds/inspect-image.ts';
 import { type BuildOptions, buildImage } from '../../../../src/features/builds/internal/build-image.ts';
 import { dockerfile } from '../../cli/init-repository.ts';
@@ -17,7 +18,11 @@ async function createBuilder(text = dockerfile('COPY . /'), settings: Partial<Im
   const source = { folder, dockerfile: join(folder, 'Dockerfile'), ...settings };
   const build = async (options: Partial<BuildOptions> = {}) =>
     (await buildImage('web:1', source, { ...defaults, ...options })).result;
-  return { ...docker, build };
+  const buildForTarget = async (contents: string[] | undefined, options: Partial<BuildOptions> = {}) => {
+    const target = { isPushed: true, findTargetUse: async () => contents && { contents } };
+    return buildImage('web:1', source, { ...defaults, ...target, ...options });
+  };
+  return { ...docker, build, buildForTarget };
 }
 
 const describeImage = (labels: object, fields = {}) => JSON.stringify([{ ...fields, Config: { Labels: labels } }]);
@@ -84,6 +89,32 @@ it('falls back to an image of unknown origin, but never pushes it', async () => 
   set('offline');
   expect(await build()).toBe('present');
   await expect(build({ isPushed: true })).rejects.toMatchObject({ code: 'IMAGE_BUILD_FAILED' });
+});
+
+it.each([
+  ['on a machine without the image', false, false],
+  ['with --build', false, true],
+  ['that was loaded or pulled', true, false],
+])("gives another tag to other content than the target's %s", async (_, isLoaded, rebuild) => {
+  const { buildForTarget, set } = await createBuilder();
+  if (isLoaded) set('image', 'loaded');
+  if (isLoaded) set('details', describeImage({}));
+  const { name, content } = await buildForTarget(['theirs'], { rebuild });
+  expect(name).toBe(`web:1-${content}`);
+  expect((await buildForTarget([content], { rebuild })).name).toBe('web:1');
+});
+
+it('keeps a tag that this machine has pushed, although it has lost the image', async () => {
+  const { buildForTarget, engine, folder } = await createBuilder();
+  await openImageRecord({ XDG_CACHE_HOME: engine }, folder, 'web:1').update({ pushed: 'earlier' });
+  expect((await buildForTarget(undefined)).name).toMatch(/^web:1-/);
+  expect((await buildForTarget(undefined, { rebuild: true })).name).toBe('web:1');
+});
+
+it("refuses an image for a target that Docker can't inspect", async () => {
+  const { buildForTarget, set } = await createBuilder();
+  set('busy');
+  await expect(buildForTarget(undefined)).rejects.toMatchObject({ code: 'IMAGE_NOT_CHECKED' });
 });
 
 it.each([

@@ -7,7 +7,7 @@ import { noProgress } from '#support/logging/progress';
 import { hashContext } from '../../../../src/features/builds/build-inputs.ts';
 import { findMissingIgnoredInput } from '../../../../src/features/builds/ignored-inputs.ts';
 import { createImageSet, nameImageOfFile } from '../../../../src/features/builds/images.ts';
-import { listPushedContents, wasPushed } from '../../../../src/features/builds/internal/pushed-tags.ts';
+import { listAllowedContents, wasPushed } from '../../../../src/features/builds/internal/pushed-tags.ts';
 import { toDefinitions } from '../../../../src/features/definitions/definition.ts';
 import { checkBeforePush } from '../../../../src/features/deploy/internal/push-images.ts';
 import { planFiles } from '../../../../src/features/deploy/plan-files.ts';
@@ -65,16 +65,16 @@ it.each([
 });
 
 it.each([
-  ['nothing', {}, [], [[], [], false]],
+  ['nothing', {}, [], [undefined, undefined, false]],
   ['the record', { recorded: 'here' }, [], [['here'], ['here'], true]],
-  ["the target's other content", { target: { content: 'theirs' } }, [], [['theirs'], ['theirs'], false]],
-  ['a version without labels', { target: {} }, [], [['here'], ['here'], false]],
+  ["the target's other content", { target: { contents: ['theirs'] } }, [], [['theirs'], ['theirs'], false]],
+  ['a version without labels', { target: { contents: [] } }, [], [[], [], false]],
   ["a registry's digest", {}, ['shop/web@sha256:manifest'], [['here'], ['here'], true]],
-  ["the digest of containerd's store", {}, ['shop/web@sha256:id'], [[], ['here'], false]],
+  ["the digest of containerd's store", {}, ['shop/web@sha256:id'], [undefined, ['here'], false]],
 ])('weighs %s as evidence of a push', (_, fields, digests, expected) => {
   const existing = { id: 'sha256:id', content: 'here', digests };
   const evidence = { name: 'docker.io/shop/web:1', existing, recorded: undefined, target: undefined, ...fields };
-  expect([listPushedContents(evidence, false), listPushedContents(evidence, true), wasPushed(evidence)]).toEqual(
+  expect([listAllowedContents(evidence, false), listAllowedContents(evidence, true), wasPushed(evidence)]).toEqual(
     expected,
   );
 });
