@@ -252,7 +252,7 @@ describe.skipIf(none)('the image of a version', () => {
     ['relative', `COPY . /src\nFROM ${tinyImage}\nCOPY --from=0 /src .\nWORKDIR /srv`],
     [
       'moved',
-      `COPY . /src\nRUN perl -e 'rename "/src/.env", "/settings"'\nFROM ${tinyImage}\nCOPY --from=0 /settings /`,
+      `COPY . /src\nRUN perl -e 'rename "/src/.env", "/src/out/settings"'\nFROM ${tinyImage}\nCOPY --from=0 /src /srv`,
     ],
     ['deleted', `COPY . /src\nRUN perl -e 'unlink "/src/.env"'`],
     ['staged', `WORKDIR /src\nCOPY . .\nFROM ${tinyImage}\nCOPY --from=0 /src /app`],
