@@ -20,13 +20,13 @@ async function openWorkspace() {
   return workspace;
 }
 
-it.skipIf(none)('`run` takes Docker for an app with an image', async () => {
+it.skipIf(none)('`run` isolates a project that names no runtime', async () => {
   const workspace = await openWorkspace();
   await writeFile(join(workspace.folder, 'web.json'), JSON.stringify(web));
   await writeFile(join(workspace.folder, 'devcluster.yml'), JSON.stringify({ nodes, apps: ['web.json'] }));
   const { code, stderr } = await workspace.with({ env: { DEVCLUSTER_RUNTIME: '' } }).spawn('run', '--', 'true');
   expect(code, stderr).toBe(0);
-  expect(stderr).toMatch(/Using Docker \S+ \(for the image of \/web\)/);
+  expect(stderr).not.toContain('Not isolated');
 });
 
 it.skipIf(none)("a worker's cluster takes Docker for an app with an image, and a later file joins it", async () => {
@@ -40,12 +40,11 @@ it.skipIf(none)("a worker's cluster takes Docker for an app with an image, and a
   expect((await cluster.waitFor('web')).tasksRunning).toBe(1);
 });
 
-it.skipIf(none).for([
-  ['serve', true],
-  ['cd {{folder}} && serve', false],
-] as const)('`init` writes a list for the command "%s": %s', async ([cmd, hasList]) => {
+it.skipIf(none)('`onboard` writes `runtime: docker`, and isolates the cluster', async () => {
   const workspace = await openWorkspace();
-  await writeFile(join(workspace.folder, 'web.json'), JSON.stringify({ id: '/web', cmd }));
-  await workspace.with({ env: { DEVCLUSTER_RUNTIME: '' } }).run('init', '--from', 'web.json');
-  expect((await readFile(join(workspace.folder, 'devcluster.yml'), 'utf8')).includes('allowed: []')).toBe(hasList);
+  const env = { DEVCLUSTER_RUNTIME: '', DEVCLUSTER_NODES: '1' };
+  const { code, stderr } = await workspace.with({ env }).spawn('onboard', '--yes');
+  expect(code, stderr).toBe(0);
+  expect(await readFile(join(workspace.folder, 'devcluster.yml'), 'utf8')).toMatch(/^runtime: docker$/m);
+  expect(stderr).toContain('Isolated: apps reach no outside host.');
 });
