@@ -1,8 +1,8 @@
 name: devcluster
 description: >-
   A Mesos cluster for the steps of a job, by default with re-implementations of ZooKeeper, Mesos, Marathon and Mesos-DNS.
-  Nodes are containers if Docker is running, and otherwise local processes. In a job's container, they are
-  containers only if the project needs Docker
+  Nodes are containers, unless the project's devcluster.yml has `runtime: process`. Without that file, they are local
+  processes if Docker isn't running, and in a job's container
 inputs:
   run:
     description: >-

@@ -43,7 +43,7 @@ export async function assertListIsInForce(
   const settings = await readIsolationSettings(file);
   const refuse = (message: string, hint: string) =>
     new DevclusterError('conflict', 'ISOLATION_DIFFERS', message, { hint });
-  if (settings && !env.DEVCLUSTER_RUNTIME && runsProcessesWithoutConsent(record, settings))
+  if (settings && runsProcessesWithoutConsent(record, env.DEVCLUSTER_RUNTIME || settings.runtime))
     throw refuse(`'${name}' runs local processes, but ${settings.path} asks for Docker`, adviseOnRuntime('process'));
   if (isOpenedByVariable(env)) return;
   const isOpen = runtime === 'docker' && !plan.router;
@@ -62,11 +62,10 @@ export async function assertListIsInForce(
     );
 }
 
-/** An option or a variable of an earlier `up` counts as consent, and so do a test and another project's file. */
-function runsProcessesWithoutConsent(record: GuardedCluster, settings: IsolationSettings): boolean {
-  const { runtime, config, configFile, overrides, owner, wasTemporary } = record;
-  if (runtime !== 'process' || (settings.runtime ?? 'docker') !== 'docker') return false;
-  return !overrides?.runtime && !owner && !wasTemporary && (config.runtime === 'auto' || configFile === settings.path);
+/** An option or a variable of an earlier `up` counts as consent, and so does a test that has started the cluster. */
+function runsProcessesWithoutConsent(record: GuardedCluster, requested: unknown = 'docker'): boolean {
+  const { runtime, overrides, owner, wasTemporary } = record;
+  return runtime === 'process' && requested === 'docker' && !overrides?.runtime && !owner && !wasTemporary;
 }
 
 /** Whether a cluster in Docker has no router, although no file has set `allowed: all` for it. */

@@ -26,6 +26,7 @@ export function applyDefaults(raw: RawConfig, defaultName: string): ClusterConfi
   return {
     ...withDefaults,
     name: raw.name ?? defaultName,
+    runtime: raw.runtime ?? 'auto',
     nodes: expandNodes(raw.nodes ?? settings.nodes.default).filter((node) =>
       componentsOf(node).some((component) => !isLeftOut(raw, component)),
     ),

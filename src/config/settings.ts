@@ -82,9 +82,8 @@ export const settings = {
   runtime: {
     kind: 'choice',
     choices: ['auto', 'docker', 'process'],
-    default: 'auto',
     description:
-      "Whether nodes are Docker containers or local processes. Default: docker. Without a devcluster.yml it is auto, which takes local processes if Docker is stopped, can only be reached through a tunnel, or can't run or isolate the cluster",
+      "Whether nodes are Docker containers or local processes. Default: `docker`, or `auto` without a devcluster.yml. `auto` takes local processes if Docker is stopped, can only be reached through a tunnel, or can't run or isolate the cluster",
     variable: 'DEVCLUSTER_RUNTIME',
     flag: {
       flags: '--runtime <runtime>',

@@ -64,6 +64,7 @@ const createApp = (id: string, env = {}) => ({
 });
 
 const createConfig = (apps: string[]) => ({
+  runtime: 'process',
   nodes: 1,
   apps: apps.map((name) => `${name}/marathon.json`),
   prepare: [{ app: '/web', run: 'echo ran >>jobs' }],

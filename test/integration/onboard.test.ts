@@ -250,12 +250,11 @@ it('doctor mentions the upstream programs only on request, or if they are config
   expect(upstream.stdout).not.toContain('--verbose');
 });
 
-it('`init --build` leaves a running cluster of processes as it is', async ({ workspace }) => {
-  await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json();
+it('`init --build` writes the runtime that DEVCLUSTER_RUNTIME asks for', async ({ workspace }) => {
   const app = { id: '/web', container: { type: 'DOCKER', docker: { image: 'acme/web' } } };
   await writeFile(join(workspace.folder, 'marathon.json'), JSON.stringify(app));
   await writeFile(join(workspace.folder, 'Dockerfile'), 'FROM base\nCOPY . .\n');
-  expect(await workspace.run('init', '--from', '.', '--build', '--json').json()).toMatchObject({ runtime: 'auto' });
+  expect(await workspace.run('init', '--from', '.', '--build', '--json').json()).toMatchObject({ runtime: 'process' });
 });
 
 it("doesn't deploy a marathon.json that the project's own command has generated", async ({ workspace }) => {

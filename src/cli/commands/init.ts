@@ -75,7 +75,7 @@ async function chooseSettings(context: Context<'init'>): Promise<InitSettings> {
   const chosenSettings: InitSettings = {
     name: context.globals.cluster ?? toClusterName(basename(context.cwd)),
     nodes: options.nodes ?? settings.nodes.default,
-    runtime: options.runtime ?? 'docker',
+    runtime: options.runtime ?? (context.env.DEVCLUSTER_RUNTIME === 'process' ? 'process' : 'docker'),
     engine: options.engine ?? settings.engine.default,
     samples: options.samples ?? settings.samples.default,
   };

@@ -83,30 +83,36 @@ async function configureProject(onboarding: Onboarding): Promise<void> {
   const { context, reports } = onboarding;
   printHeading(onboarding, '2. Configuration');
   const configuration = await findFile(configSources(context));
-  const from = configuration ? undefined : await offerDefinitions(context);
-  onboarding.from = from;
-  if (configuration) {
-    context.progress.note(`${configuration.path} already exists.`);
-    reports.push({ step: 'init', state: 'skipped' });
-  } else if (await wouldChooseForUser(context)) {
-    context.progress.note(
-      adaptCommands(
-        "No devcluster.yml is written, since Docker can't run an isolated cluster here. `devcluster init --runtime process` writes one for local processes.",
-      ),
-    );
-    reports.push({ step: 'init', state: 'skipped' });
-  } else if (from || (await confirmOrAssumeYes(context, 'Write a devcluster.yml into this folder?'))) {
+  if (configuration) context.progress.note(`${configuration.path} already exists.`);
+  const options = configuration ? undefined : await chooseInitOptions(context);
+  onboarding.from = options?.from;
+  if (options) {
     const init = await import('./init.ts');
     const run: StepCommand<object>['run'] = (stepContext) => init.run(stepContext, () => confirmProposals(context));
-    await runCommand(onboarding, 'init', { run }, {}, { from, build: from !== undefined });
+    await runCommand(onboarding, 'init', { run }, {}, { ...options, build: options.from !== undefined });
   } else reports.push({ step: 'init', state: 'skipped' });
 }
 
-/** Without Docker, a file only works with `runtime: process`, which nobody but the user may write. */
-async function wouldChooseForUser(context: Context<'onboard'>): Promise<boolean> {
-  if (context.env.DEVCLUSTER_RUNTIME === 'process' || (canPrompt(context) && !context.globals.yes)) return false;
+/** @returns undefined if no file is to be written */
+async function chooseInitOptions(
+  context: Context<'onboard'>,
+): Promise<{ from?: string[] | undefined; runtime?: 'process' } | undefined> {
+  const from = await offerDefinitions(context);
+  if (!from && !(await confirmOrAssumeYes(context, 'Write a devcluster.yml into this folder?'))) return undefined;
+  if (context.env.DEVCLUSTER_RUNTIME === 'process') return { from };
   const { canIsolateHere } = await import('../../cluster/up/docker-trial.ts');
-  return !(await canIsolateHere(toClusterContext(context), (await readConfiguration(context)).config));
+  if (await canIsolateHere(toClusterContext(context), (await readConfiguration(context)).config)) return { from };
+  // Here a file only works with `runtime: process`, which nobody but the user may choose.
+  const problem = "Docker can't run an isolated cluster here.";
+  const message = `${problem} Write \`runtime: process\`, with which the project's apps can reach production?`;
+  const mayAsk = canPrompt(context) && !context.globals.yes;
+  if (mayAsk && (await runPrompts(context, (prompts) => prompts.confirm({ message, default: false }))))
+    return { from, runtime: 'process' };
+  if (from) return { from };
+  context.progress.note(
+    adaptCommands`${problem} So no devcluster.yml is written; \`devcluster init --runtime process\` writes one for local processes.`,
+  );
+  return undefined;
 }
 
 async function pullUpstreamImages(onboarding: Onboarding): Promise<void> {

@@ -104,22 +104,33 @@ async function compareWithLayers(
     else if (hash === undefined || readState(folder, file.path) !== file.state) uncertain.add(file);
   }
   const sizes = new Set([...found.keys()].map(({ size }) => size));
-  const intended = sizes.size > 0 ? await hashIntendedFiles(folder, named, sizes) : new Set();
+  const trackedHashes = await hashFiles(folder, sizes.size > 0 ? await listTrackedPaths(folder) : [], sizes);
+  const namedHashes = await hashFiles(
+    folder,
+    named.map(({ path }) => path),
+    sizes,
+  );
+  // A copy of an intended file reveals nothing. But a build may have put `.env` into a folder that a `COPY` names.
+  const isIntended = ({ path }: IgnoredFile, hash: string) =>
+    trackedHashes.has(hash) || (namedHashes.has(hash) && !isSensitive(path));
   return {
-    shipped: listRoots([...found].flatMap(([file, hash]) => (intended.has(hash) ? [] : file))),
+    shipped: listRoots([...found].flatMap(([file, hash]) => (isIntended(file, hash) ? [] : file))),
     unchecked: listRoots([...uncertain].filter(({ path }) => layers.names.has(posix.basename(path)))),
   };
 }
 
-/** Hashes the tracked and the named files of these sizes. An ignored copy of such a file reveals nothing. */
-async function hashIntendedFiles(
+async function listTrackedPaths(folder: string): Promise<string[]> {
+  return `${await gitIn(folder)(['ls-files', '--recurse-submodules', '-z', '--', ':/'])}`.split('\0');
+}
+
+/** Hashes those of the files that have one of these sizes. */
+async function hashFiles(
   folder: string,
-  named: readonly IgnoredFile[],
+  paths: readonly string[],
   sizes: ReadonlySet<number>,
 ): Promise<Set<string | undefined>> {
-  const tracked = `${await gitIn(folder)(['ls-files', '--recurse-submodules', '-z', '--', ':/'])}`.split('\0');
   const hashes = new Set<string | undefined>();
-  for (const path of [...tracked, ...named.map((file) => file.path)]) {
+  for (const path of paths) {
     // A tracked link to an ignored file doesn't make that file's content tracked. `join` would resolve `..` as text.
     const stats = valueOr(() => lstatSync(`${folder}/${path}`), undefined);
     if (stats?.isFile() && sizes.has(stats.size)) hashes.add(await hashFile(`${folder}/${path}`));

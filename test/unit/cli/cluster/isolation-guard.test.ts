@@ -220,7 +220,8 @@ describe('a cluster of local processes', () => {
     ['is accepted if the file leaves the choice open', 'runtime: auto', {}, '', false],
     ['is accepted with DEVCLUSTER_RUNTIME', '', {}, 'process', false],
     ['is accepted after `up --runtime process`', '', { overrides: { runtime: 'process' } }, '', false],
-    ["is accepted if it is another project's", '', { configFile: '/other/devcluster.yml' }, '', false],
+    ['is refused if DEVCLUSTER_RUNTIME asks for Docker', '', {}, 'docker', true],
+    ['is refused if only another project has asked for it', '', { configFile: '/other/devcluster.yml' }, '', true],
   ])('%s', async (_, text, fields, variable, isRefused) => {
     const project = await createOutdatedProject();
     const records = createRecordStore(project.env);

@@ -58,7 +58,18 @@ it.each<[string, Files, Files[], string | undefined]>([
   ['is empty', { '.env': '' }, [{ '.env': '' }], undefined],
   ['equals a tracked file', { 'docs/example': 'A=1' }, [{ '.env': 'A=1' }], undefined],
   ['has the size of a tracked file', { 'docs/example': 'A=2' }, [{ '.env': 'A=1' }], '.env'],
-  ['equals a named file', { 'a/.env': 'A=1', Dockerfile: 'COPY a/.env /' }, [{ '.env': 'A=1' }], undefined],
+  [
+    'may hold passwords, and equals a named file',
+    { 'a/.env': 'A=1', Dockerfile: 'COPY a/.env /' },
+    [{ '.env': 'A=1' }],
+    '.env',
+  ],
+  [
+    'is harmless, and equals a named file',
+    { '.gitignore': '*.jar\n.env', 'a.jar': 'code', 'b.jar': 'code', Dockerfile: 'COPY a.jar /' },
+    [{ 'a.jar': 'code' }],
+    undefined,
+  ],
 ])('decides on an ignored file that %s', async (_, files, layers, refused) => {
   const { findRefused } = await createProject({ '.env': 'A=1', ...files }, ...layers);
   expect(await findRefused()).toBe(refused);
