@@ -21,6 +21,7 @@ import { assertOwnStateFolder, type PlannedRecord } from './state/record.ts';
 import { hasChangedAliases, storeAliases } from './up/aliases.ts';
 import { allocateAddresses } from './up/allocate.ts';
 import { loadAuthority, saveAuthority } from './up/authority.ts';
+import { assertNamesCanBeBlocked } from './up/blocked-names.ts';
 import { describeIgnoredDnsSettings } from './up/dns-settings.ts';
 import { prepareFallback, withFallbackHint } from './up/docker-fallback.ts';
 import { describeListChange } from './up/isolation.ts';
@@ -98,6 +99,7 @@ async function planAndStart(run: UpRun): Promise<UpResult> {
   const allocated = allocateAddresses(run);
   await settleAll<unknown>([allocated, authority]);
   const cluster = planCluster(run, await allocated);
+  await assertNamesCanBeBlocked(cluster.record, run.context.env);
   warnOfRiskySettings(run, cluster);
   noteListChange(run);
   const startup = createStartup();

@@ -53,7 +53,7 @@ describe('`up` without the file that the cluster came from', () => {
       nodes: [{ cpus: 6 }],
       samples: false,
       loadBalancer: true,
-      network: { blocked: ['db.example.com'] },
+      network: { aliases: { 'db.example.com': '/app' } },
       apps: [{ command: `echo run >>runs; echo '${JSON.stringify(app)}'` }],
       secrets: { TOKEN: { env: 'TOKEN' } },
     };
@@ -68,18 +68,21 @@ describe('`up` without the file that the cluster came from', () => {
     });
     await workspace.run('down', '--keep-data', '--json').json();
     expect((await elsewhere.with({ env: { DEVCLUSTER_TIMING: 'production' } }).run('up')).code).toBe(0);
-    expect((await workspace.run('dns', 'db.example.com')).stderr).toContain('blocked');
     expect(await workspace.run('apps', '--json').json()).toEqual([]);
     expect(await readFile(pathOf('runs'), 'utf8')).toBe('run\n');
     const record = await readFile(join(workspace.stateHome, 'devcluster', workspace.cluster, 'cluster.json'), 'utf8');
-    expect(JSON.parse(record).config).toMatchObject({ timing: 'production', loadBalancer: true });
+    expect(JSON.parse(record).config).toMatchObject({
+      timing: 'production',
+      loadBalancer: true,
+      network: config.network,
+    });
     expect(await openSecretStore({ env: workspace.environment }, workspace.cluster).read('TOKEN')).toEqual(
       Buffer.from('first'),
     );
 
     await rm(pathOf('devcluster.yml'));
     expect((await project.run('up', '--quiet')).stderr).toMatch(
-      /^warning: \S+ is gone, so .*loadBalancer.*network\.blocked/,
+      /^warning: \S+ is gone, so .*loadBalancer.*network\.aliases/,
     );
   });
 });

@@ -8,6 +8,7 @@ import type { ClusterContext } from '../../../src/cluster/context.ts';
 import { type ClusterRecord, createRecordStore, type PlannedRecord } from '../../../src/cluster/state/record.ts';
 import { up } from '../../../src/cluster/up.ts';
 import { loadConfig } from '../../../src/config/load.ts';
+import { makePlan } from '../../../src/topology/plan.ts';
 import { fakeProbe, fakeRuntime } from '../cluster/fakes.ts';
 import { createRepository, type Files } from './init-repository.ts';
 
@@ -39,8 +40,15 @@ export async function recordCluster({ cwd, env }: Project, url: string, edit?: (
     probe: fakeProbe(() => plan!),
   };
   const loaded = await loadConfig({ cwd, env: {}, flags: { runtime: 'process' } });
-  const created = await up(context, { loaded, keepFailed: false, wait: false });
-  const record: PlannedRecord = JSON.parse(JSON.stringify(created.record).replace(/http:\/\/[\d.]+:\d+/g, url));
+  // `up` would try whether this machine lets local processes use `network.blocked`, so that setting is planned afterwards.
+  const { blocked, ...network } = loaded.config.network;
+  const withoutBlocked = { ...loaded, config: { ...loaded.config, network } };
+  const { record: created } = await up(context, { loaded: withoutBlocked, keepFailed: false, wait: false });
+  if (blocked) {
+    created.config.network = { ...created.config.network, blocked };
+    created.plan = makePlan({ ...created, isTemporary: false });
+  }
+  const record: PlannedRecord = JSON.parse(JSON.stringify(created).replace(/http:\/\/[\d.]+:\d+/g, url));
   edit?.(record);
   await records.write(record);
   return { file: join(records.paths.cluster(record.name).folder, 'cluster.json') };
