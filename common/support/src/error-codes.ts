@@ -220,7 +220,7 @@ export const errorCodes = {
     INTERCEPT_TIMEOUT: "No relay has started in place of the app's tasks. The hint says why.",
     PREPARE_FAILED: "A job of `prepare` has failed or couldn't start, so its app wasn't changed.",
     OUTSIDE_DATABASE:
-      "A job with an app's variables wasn't run, since they name a database outside this machine, or a catalog entry of the project's other clusters.",
+      "A job or `intercept` wasn't run with an app's variables, since they name a database outside this machine, or a catalog entry of the project's other clusters.",
     JOB_NOT_PLACED: 'No node can run the job. The message says what is lacking.',
     JOB_NOT_RUN: "The job's task ended without an exit code, or its node was lost.",
     JOB_OUTPUT_LOST: "The job ran, but some of its output couldn't be read.",

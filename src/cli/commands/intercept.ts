@@ -19,6 +19,7 @@ import type { Context } from '../commands.ts';
 import { fetchAppUrls, formatAppUrls } from '../status/app-urls.ts';
 import { assertOnPath, startChildCommand } from '../terminal/child-command.ts';
 import { leaveCtrlCToChild } from '../terminal/signals.ts';
+import { canPrompt, confirm } from '../terminal/user-input.ts';
 
 /** How long the command gets to exit after a signal, before it and its descendants are ended. */
 const exitTimeoutMs = 5000;
@@ -34,7 +35,11 @@ export async function run(context: Context<'intercept'>): Promise<number> {
   const cluster = await openCluster(context);
   await warnOfDaemonMismatch(cluster.context, cluster.record);
   assertOnPath(context.arguments.command, context.env);
-  return withInterception(context, createClusterDestination(context, cluster), id, async (interception) => {
+  const question = `Intercept ${id}, although your command could change a database outside this machine?`;
+  const confirmOutsideDatabase =
+    context.globals.yes || canPrompt(context) ? () => confirm(context, question) : undefined;
+  const request = { id, command: context.arguments.command, confirmOutsideDatabase };
+  return withInterception(context, createClusterDestination(context, cluster), request, async (interception) => {
     const isIntercepted = (each: string) => each === id;
     const [urls, { [id]: devServerUrl }] = await Promise.all([
       fetchAppUrls(cluster.plan, isIntercepted),

@@ -16,6 +16,7 @@ import type { ClusterPlan } from '../../topology/types.ts';
 import { explainApp } from '../app-state/observe.ts';
 import type { OperationContext } from '../context.ts';
 import { declaredVolumes } from '../definitions/volumes.ts';
+import { guardLocalCommand } from '../jobs/local-command-guard.ts';
 import { waitForApps } from '../rollout/wait-for-apps.ts';
 import type { ClusterDestination } from '../targets/destination.ts';
 import { failIfClusterRemoved } from '../targets/removed-cluster.ts';
@@ -25,6 +26,14 @@ import { buildCommandVariables, findFilePaths, listMissingFeatures, toAppDefinit
 import { forwardAddresses } from './internal/forwards.ts';
 import { chooseCommandPorts } from './internal/ports.ts';
 import { createSession, holdInterception, type Session } from './internal/session.ts';
+
+export interface InterceptionRequest {
+  id: string;
+  /** The program that will run, and its arguments. It is empty if the user starts the program. */
+  command: readonly string[];
+  /** Asks whether the program may get the address of an outside database. Without it, such an address is refused. */
+  confirmOutsideDatabase?: (() => Promise<void>) | undefined;
+}
 
 /** An interception that has begun. */
 export interface Interception {
@@ -45,7 +54,7 @@ const replaceTimeoutMs = 60_000;
 export async function withInterception<T>(
   context: OperationContext,
   destination: ClusterDestination,
-  id: string,
+  { id, command, confirmOutsideDatabase }: InterceptionRequest,
   work: (interception: Interception) => Promise<T>,
 ): Promise<T> {
   const { progress } = context;
@@ -59,6 +68,7 @@ export async function withInterception<T>(
   try {
     const apps = (await destination.marathon.apps()).map(toAppDefinition);
     const localVariables = await forwardAddresses({ session, record: cluster.record, apps }, ownVariables);
+    await guardLocalCommand(context, destination, { app, variables: localVariables, command }, confirmOutsideDatabase);
     const ports = await chooseCommandPorts(context, cluster.plan, app, scope);
     session.ports = ports;
     progress.note(`Not provided on this machine: ${listMissingFeatures(app).join('; ')}`);

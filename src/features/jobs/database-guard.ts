@@ -80,7 +80,7 @@ async function findOutsideDatabases(
   return databases.filter((_, i) => !refusals[i]);
 }
 
-function selectReachable(uses: readonly DatabaseUse[], network: TaskNetwork): OutsideDatabase[] {
+export function selectReachable(uses: readonly DatabaseUse[], network: TaskNetwork): OutsideDatabase[] {
   return uses.flatMap((use) => {
     const access = decideHostAccess(network, use.host);
     if (access === 'local' || access === 'refused') return [];

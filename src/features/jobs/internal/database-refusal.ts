@@ -25,12 +25,14 @@ export function describeOutsideDatabase({ name, host, isSecret, access, isUsuall
 }
 
 /** The word itself is left out: since nothing says what it is, it could be a secret that isn't declared as one. */
-export function describeGuessedDatabases(app: string, guesses: readonly DatabaseUse[]): string {
+export function describeGuessedHosts(subject: string, guesses: readonly DatabaseUse[]): string {
   const names = [...new Set(guesses.map(({ name }) => name))].join(', ');
-  return (
-    `${names}: a word looks like a host outside this machine. If a database server runs there, a job of ${app} could change its data. ` +
-    "If not, add that word to `allow` in the app's item of `prepare`."
-  );
+  return `${names}: a word looks like a host outside this machine. If a database server runs there, ${subject} could change its data.`;
+}
+
+export function describeGuessedDatabases(app: string, guesses: readonly DatabaseUse[]): string {
+  const advice = "If not, add that word to `allow` in the app's item of `prepare`.";
+  return `${describeGuessedHosts(`a job of ${app}`, guesses)} ${advice}`;
 }
 
 /** @param consent says how to run the job all the same */
@@ -40,9 +42,28 @@ export function createOutsideDatabaseError(
   consent: string,
 ): DevclusterError {
   const message = `A job of ${app} isn't run, since it could change a database outside this machine:`;
+  return createRefusal(app, message, databases, [...listRemedies(app, databases), consent]);
+}
+
+export function createLocalCommandError(app: string, databases: readonly OutsideDatabase[]): DevclusterError {
+  const message = `${app} isn't intercepted, since your command could change a database outside this machine:`;
+  const variable = databases.find(({ origin }) => origin === 'env')?.name ?? 'NAME';
+  return createRefusal(app, message, databases, [
+    'Isolation applies only to tasks, not to a command on this machine.',
+    `Point the app at a local database with a patch or an alias, or start the command with \`env ${variable}=…\`.`,
+    '--yes intercepts the app all the same.',
+  ]);
+}
+
+function createRefusal(
+  app: string,
+  message: string,
+  databases: readonly OutsideDatabase[],
+  hints: readonly string[],
+): DevclusterError {
   const sentences = new Set(databases.map(describeOutsideDatabase));
   return new DevclusterError('conflict', 'OUTSIDE_DATABASE', [message, ...sentences].join('\n  '), {
-    hint: [...listRemedies(app, databases), consent].join('\n'),
+    hint: hints.join('\n'),
     details: { app },
   });
 }

@@ -23,9 +23,34 @@ interface Launch {
   command: string;
 }
 
+/** A command that gets an app's variables on the host machine. */
+export interface LocalCommand {
+  app: AppDefinition;
+  /** The values that the command gets for the app's variables, with local addresses in place of the cluster's. */
+  variables: Readonly<Record<string, string>>;
+  /** The program and its arguments. It is empty if the user starts the program. */
+  command: readonly string[];
+}
+
 export function listJobTexts(context: OperationContext, cluster: string, job: AppJob): Promise<JobText[]> {
   const launch = { ...describeAppLaunch(job.app), overrides: job.env, command: job.command.join(' ') };
   return listTexts(context, cluster, job.app, launch);
+}
+
+/** A command on the host machine gets neither secret files nor Docker's parameters, and `env NAME=…` overrides a variable. */
+export async function listLocalCommandTexts(
+  context: OperationContext,
+  cluster: string,
+  { app, variables, command }: LocalCommand,
+): Promise<JobText[]> {
+  const end = command[0] === 'env' ? command.findIndex((word, i) => i > 0 && !/^\w+=/.test(word)) : 0;
+  const overrides = command
+    .slice(1, end < 0 ? undefined : end)
+    .map((word) => ({ name: word.replace(/=.*/s, ''), value: word.replace(/^\w+=/, '') }));
+  const launch = { env: app.env, overrides, secretFiles: [], command: command.slice(end).join(' ') };
+  const { container: _, ...withoutContainer } = app;
+  const texts = await listTexts(context, cluster, withoutContainer, launch);
+  return texts.map((text) => (text.origin === 'env' ? { ...text, value: variables[text.name] ?? '' } : text));
 }
 
 /** Returns one list for an app, and one for each container of a pod. */

@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import type { Duplex } from 'node:stream';
-import { expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { exitCodes } from '#support/errors';
 import { startStubServer } from '../../../support/stub-server.ts';
 import { createProject } from '../recorded-cluster.ts';
@@ -98,6 +98,41 @@ it.each([false, true])("runs a command with the app's variables, in a terminal (
   const { code, stderr } = await runCommand(project, ['intercept', 'web', '--', ...command]);
   expect([code, readFileSync(file, 'utf8')]).toEqual([7, 'test\n']);
   expect(stderr.includes('Ctrl-C goes to the command. If that keeps running, press it twice.')).toBe(isTerminal);
+});
+
+describe('with an outside database', () => {
+  async function intercept(env: object, args: string[], settings: object = {}) {
+    setTerminal(process.stdin, false);
+    const { project, holds } = await createCluster({ env }, settings);
+    return { ...(await runCommand(project, ['intercept', 'web', ...args])), holds };
+  }
+  const outside = { DB_HOST: 'db.example.com' };
+
+  it.each([
+    ['a variable', outside, ['--', 'true'], {}],
+    ['a variable for an IDE', outside, [], {}],
+    ['the command', {}, ['--', 'sh', '-c', ': postgres://db.example.com/shop'], {}],
+    ['an override', {}, ['--', 'env', 'DB_HOST=db.example.com', 'true'], {}],
+    ["an alias that isn't forwarded", outside, ['--', 'true'], { network: { aliases: { 'db.example.com': '/db' } } }],
+  ])('refuses it in %s, and leaves the app alone', async (_, env, args, settings) => {
+    const { code, stderr, holds } = await intercept(env, args, settings);
+    expect(stderr).toContain('names db.example.com, which is outside the cluster');
+    expect([code, holds]).toEqual([exitCodes.conflict, []]);
+  });
+
+  it('only warns with --yes', async () => {
+    const { code, stderr } = await intercept(outside, ['--yes', '--', 'true']);
+    expect(stderr).toContain('warning: DB_HOST names db.example.com');
+    expect(code).toBe(exitCodes.ok);
+  });
+
+  it.each([
+    ['overridden', outside, ['env', 'DB_HOST=localhost', 'true'], {}],
+    ['forwarded', { ...outside, DB_PORT: '5432' }, ['true'], { network: { aliases: { 'db.example.com': '/db' } } }],
+  ])('accepts a variable that is %s', async (_, env, command, settings) => {
+    const { code, stderr } = await intercept(env, ['--', ...command], settings);
+    expect(code, stderr).toBe(exitCodes.ok);
+  });
 });
 
 it('leaves the app alone if the program does not exist', async () => {

@@ -30,7 +30,13 @@ async function createCluster(fields: object = {}, network: object = {}) {
     deployments: async () => [],
     pods: async () => [{ id: '/pod', instances: [], spec: { id: '/pod', containers: [], scaling: { instances: 0 } } }],
   };
-  const nodes = [{ units: [{ services: [{ component: 'zookeeper', engine: 'mesos' }] }] }];
+  const nodes = [
+    {
+      name: 'node-1',
+      allocation: { address: '127.0.0.1' },
+      units: [{ services: [{ component: 'zookeeper', engine: 'mesos' }] }],
+    },
+  ];
   const endpoints = { marathon: [leader.url], mesos: [], dns: [] };
   const plan = { name: 'test', runtime: 'process', domain: 'mesos', nodes, endpoints };
   const defaults = applyDefaults({}, 'test');
@@ -38,7 +44,7 @@ async function createCluster(fields: object = {}, network: object = {}) {
   const cluster = { plan, record, runtime: { inspect: () => Promise.reject(new Error('no nodes')) } };
   const destination = { name: 'test', marathon, mesos: async () => {}, cluster } as unknown as ClusterDestination;
   const intercept = (work = async (each: Interception) => each, id = '/api') =>
-    withInterception(context, destination, id, work);
+    withInterception(context, destination, { id, command: [] }, work);
   return { intercept, context, leader, marathon, paths, plan, ...output };
 }
 
@@ -107,6 +113,17 @@ describe('an interception', () => {
     Object.assign(plan, { router: { allowed: [] } });
     await intercept();
     expect(warnings).toEqual([expect.stringContaining('`network.allowed` applies only to tasks')]);
+  });
+
+  it("refuses an outside database that isolation keeps from the tasks, and doesn't name a secret host", async () => {
+    const fields = { env: { DATABASE_URL: { secret: 'db' } }, secrets: { db: { source: 'db' } } };
+    const { intercept, plan, paths } = await createCluster(fields);
+    Object.assign(plan, { router: { allowed: [] } });
+    await createSecretStore(paths.secretsDir).set('db', 'postgres://203.0.113.7/shop');
+    await expect(intercept()).rejects.toMatchObject({
+      code: 'OUTSIDE_DATABASE',
+      message: expect.stringContaining('DATABASE_URL names a secret host, which is outside the cluster'),
+    });
   });
 
   it("gives the work the values of the app's secrets", async () => {
