@@ -2,7 +2,7 @@ import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { resolveClusterName } from '../cluster/open-cluster.ts';
 import type { Context } from '../commands.ts';
-import { type BundleFile, collectAppOutput, collectBundle } from '../exports/support-bundle.ts';
+import { type BundleFile, collectBundle } from '../exports/support-bundle.ts';
 import type { Style } from '../table/spec.ts';
 import { writeNewFile } from '../terminal/output.ts';
 import { formatTable } from '../terminal/table.ts';
@@ -10,8 +10,7 @@ import { formatTable } from '../terminal/table.ts';
 /** `support-bundle`: writes a .tar.gz with everything that others need to help, without secrets. */
 export async function run(context: Context<'support-bundle'>): Promise<void> {
   const name = await resolveClusterName(context);
-  const collected = await collectBundle(context, name);
-  if (context.options.appOutput) collected.push(await collectAppOutput(context, name));
+  const collected = await collectBundle(context, name, context.options.appOutput === true);
   const files = [
     { name: 'CONTENTS.txt', content: `${formatContents(collected, { columns: Infinity })}\n`, removed: 0 },
     ...collected,

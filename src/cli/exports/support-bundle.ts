@@ -4,20 +4,18 @@ import { join } from 'node:path';
 import { messageOf } from '#support/errors';
 import { httpCall } from '#support/http/client';
 import { packageRoot } from '#support/package/package-root';
-import { maskSecrets } from '#support/secrets/mask';
 import { removedMarker } from '#support/secrets/uri-credentials';
+import { cutUrls } from '#support/secrets/url-tokens';
+import { type Json, mapStrings } from '#support/values/map-strings';
 import { openCluster } from '../../cluster/context.ts';
-import { storedValues } from '../../cluster/data/secret-store.ts';
 import { runChecks } from '../../cluster/doctor/doctor.ts';
 import { listClusters } from '../../cluster/list.ts';
 import { type ClusterRecord, isPlanned } from '../../cluster/state/record.ts';
 import { toStoredNames } from '../../cluster/state/stored-names.ts';
 import { fetchClusterStatus } from '../../cluster/status.ts';
 import { createDiagnoser } from '../../features/app-state/observe.ts';
-import { findMaskedValues } from '../../features/definitions/masked-values.ts';
-import { listShellValues } from '../../features/definitions/variables.ts';
-import { collectReport } from '../../features/reports/write.ts';
-import { openSecretStore } from '../../features/secrets/cluster-secrets.ts';
+import { readRedaction, redact } from '../../features/reports/redaction.ts';
+import { type CollectedOutput, collectTaskOutput, formatTasksLog } from '../../features/reports/write.ts';
 import type { LogLine } from '../../runtime/types.ts';
 import { toClusterContext } from '../cluster/open-cluster.ts';
 import type { CommandContext } from '../table/spec.ts';
@@ -38,6 +36,7 @@ interface RawFile {
 
 const logLines = 2000;
 const requestTimeoutMs = 3000;
+const loggedPath = /( method=\S+ (?:host=\S+ )?path=)\S+/g;
 
 /** The API paths whose responses go into the bundle, by service and file name. */
 const apiPaths = {
@@ -54,40 +53,48 @@ const apiPaths = {
  * Collects a cluster's state and logs for a bug report, with secrets removed. A file that can't be collected contains
  * the error instead, since bundles are made when things are broken.
  */
-export async function collectBundle(context: CommandContext, name: string): Promise<BundleFile[]> {
+export async function collectBundle(
+  context: CommandContext,
+  name: string,
+  hasAppOutput: boolean,
+): Promise<BundleFile[]> {
   const record = await toClusterContext(context)
     .records.read(name)
     .catch(() => undefined);
-  const [files, secrets] = await Promise.all([
+  const [files, output] = await Promise.all([
     collectRaw(context, name, record),
-    storedValues(openSecretStore(context, name), (error) =>
-      context.progress.warn(`The bundle may show secrets, since not all of them can be read: ${messageOf(error)}`),
-    ),
+    hasAppOutput ? collectAppOutput(context, name) : undefined,
   ]);
-  // A list of texts would be read as the arguments of a command.
-  const contents = files.map(({ content }) => ({ content }));
-  const shellValues = [...listShellValues(record?.config.variables, context.env), ...findMaskedValues(contents)];
-  const masked = maskSecrets(contents, { known: [...secrets, ...shellValues] }).map(({ content }, i): BundleFile => {
-    const text = typeof content === 'string' ? content : jsonText(content, 2);
-    return { name: files[i]!.name, content: `${text}\n`, removed: countRemovedValues(text) };
+  // This comes last, so that it knows all the tasks that the files mention.
+  const redaction = await readRedaction({
+    env: context.env,
+    cluster: name,
+    record,
+    isStrict: true,
+    onUnreadableSecret: (error) =>
+      context.progress.warn(`The bundle may show secrets, since not all of them can be read: ${messageOf(error)}`),
   });
-  return masked.sort((a, b) => (a.name < b.name ? -1 : 1));
+  // A list of texts would be read as the arguments of a command.
+  const redacted = await redact({ contents: files.map(({ content }) => ({ content })), output }, redaction);
+  const bundle = redacted.contents.map(({ content }, i) => toBundleFile(files[i]!.name, content));
+  if (redacted.output) bundle.push(toBundleFile('tasks.log', formatTasksLog(redacted.output).trimEnd()));
+  return bundle.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-function countRemovedValues(text: string): number {
-  return text.split(removedMarker).length - 1;
+/** No pattern recognises every token in a URL, so all URLs lose their paths, as do the requests in the load balancer's log. */
+function toBundleFile(name: string, content: unknown): BundleFile {
+  const cut = mapStrings(content as Json, (text) => cutUrls(text).replace(loggedPath, `$1${removedMarker}`));
+  const text = typeof cut === 'string' ? cut : jsonText(cut, 2);
+  return { name, content: `${text}\n`, removed: text.split(removedMarker).length - 1 };
 }
 
-/** Takes the apps' output from a test report, whose redaction also knows pods and the apps that tests have removed. */
-export async function collectAppOutput(context: CommandContext, clusterName: string): Promise<BundleFile> {
-  const name = 'tasks.log';
+/** The output includes that of pods, and of the apps that tests have removed. */
+async function collectAppOutput(context: CommandContext, name: string): Promise<CollectedOutput> {
   try {
-    const cluster = await openCluster(toClusterContext(context), clusterName, { allowsIncompatibleNodes: true });
-    const { files } = await collectReport({ ...cluster, env: context.env, group: '/', isOwn: () => true, calls: [] });
-    const content = files[name] ?? '';
-    return { name, content, removed: countRemovedValues(content) };
+    const { record } = await openCluster(toClusterContext(context), name, { allowsIncompatibleNodes: true });
+    return await collectTaskOutput({ record, env: context.env, group: '/' }, Promise.resolve([]));
   } catch (error) {
-    return { name, content: `the output can't be read: ${messageOf(error)}\n`, removed: 0 };
+    return { output: [], problems: [`the output can't be read: ${messageOf(error)}`] };
   }
 }
 

@@ -15,7 +15,14 @@ interface PastValue {
   digest: string;
 }
 
+/** Says until when a secret had a value that was then replaced or removed. */
+export type SecretReplacement = Pick<PastValue, 'path' | 'until'>;
+
 const maxPastValues = 1000;
+/** A search takes one hash for each word and each past value, so it is limited to the newest values. */
+const maxSearchedValues = 20;
+/** These match a value that stands alone, in quotes or brackets, after a name, and between any punctuation. */
+const wordPatterns = [/\S{4,}/g, /[^\s"'`,;()[\]{}<>]{4,}/g, /(?<=[=:])[^\s"'`,;&]{4,}/g, /[\w-]{4,}/g];
 
 const historyFileOf = (folder: string) => `${folder}-history.json`;
 const hashValue = (value: Buffer, salt: string) => createHmac('sha256', salt).update(value).digest('base64');
@@ -39,4 +46,17 @@ export async function hadSameValueAt(folder: string, path: string, times: readon
   const [value, history] = await Promise.all([readFile(join(folder, path)), readHistory(folder)]);
   const periods = history.filter((past) => past.path === path && past.digest === hashValue(value, past.salt));
   return times.every((time) => periods.some(({ from, until }) => from <= time && time <= until));
+}
+
+export async function listReplacements(folder: string): Promise<SecretReplacement[]> {
+  return (await readHistory(folder)).map(({ path, until }) => ({ path, until }));
+}
+
+/** Lists the texts, and the words in them, that have been the value of a secret. */
+export async function findPastValues(folder: string, texts: readonly string[]): Promise<string[]> {
+  const history = (await readHistory(folder)).slice(-maxSearchedValues);
+  if (history.length === 0) return [];
+  const listWords = (text: string) => [text, ...wordPatterns.flatMap((pattern) => text.match(pattern) ?? [])];
+  const isPastValue = (value: Buffer) => history.some(({ salt, digest }) => hashValue(value, salt) === digest);
+  return [...new Set(texts.flatMap(listWords))].filter((word) => isPastValue(Buffer.from(word)));
 }

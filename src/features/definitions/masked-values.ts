@@ -1,5 +1,5 @@
-// Writes and reads the two labels that say where an app or pod has values from the user's shell, so that these stay
-// masked in another shell, and after the variable has changed. Both labels are lists in JSON.
+// Writes and reads the labels that say where an app or pod has values from the user's shell, so that these stay
+// masked in another shell, and after the variable has changed. The labels are lists in JSON.
 
 import { sourceLabels } from '#protocols/marathon/source-labels';
 import { valueOr } from '#support/errors';
@@ -24,12 +24,21 @@ export function labelMaskedFields<A extends RawDefinition>(app: A, values: reado
  */
 export function labelShellValues<A extends RawDefinition>(app: A, values: readonly string[]): A {
   const fields = listStrings(app).filter(({ text }) => !values.includes(text));
-  const positions = [...new Set(values)].flatMap((value) => {
+  return addListLabel(app, sourceLabels.shell, locateValues(fields, values));
+}
+
+/** Labels an app or pod with the positions of the values of `{{env.NAME}}`, which only a support bundle masks. */
+export function labelEnvPlaceholderValues<A extends RawDefinition>(app: A, values: readonly string[]): A {
+  const fields = listStrings(app).filter(({ steps }) => !String(steps.at(-1)).startsWith('devcluster.'));
+  return addListLabel(app, sourceLabels.env, locateValues(fields, values));
+}
+
+function locateValues(fields: ReturnType<typeof listStrings>, values: readonly string[]): unknown[] {
+  return [...new Set(values)].flatMap((value) => {
     const field = fields.find(({ text }) => containsValue(text, value));
     const start = field?.text.indexOf(value) ?? 0;
     return field ? [[toStoredPath(field), start, start + value.length]] : [];
   });
-  return addListLabel(app, sourceLabels.shell, positions);
 }
 
 /** Marathon stores `uris` as `fetch`. */
@@ -54,9 +63,17 @@ export function listMaskedValues(app: unknown): string[] {
 
 /** Lists what an app's or pod's tasks may print: its masked fields, the values inside of them, and their lines. */
 export function listTextsFromShell(app: unknown): string[] {
-  const positions = readListLabel(app, sourceLabels.shell);
-  const values = positions.map(([path, start, end]) => String(valueAt(app, [path].flat()) ?? '').slice(start, end));
-  return [...listMaskedValues(app), ...values].flatMap((value) => [value, ...listLongLines(value)]);
+  const values = [...listMaskedValues(app), ...readLocatedValues(app, sourceLabels.shell)];
+  return values.flatMap((value) => [value, ...listLongLines(value)]);
+}
+
+export function listEnvPlaceholderValues(app: unknown): string[] {
+  return readLocatedValues(app, sourceLabels.env);
+}
+
+function readLocatedValues(app: unknown, label: string): string[] {
+  const positions = readListLabel(app, label);
+  return positions.map(([path, start, end]) => String(valueAt(app, [path].flat()) ?? '').slice(start, end));
 }
 
 /**

@@ -13,7 +13,7 @@ import { replaceMistypedValues } from './mistyped-values.ts';
 import type { DefinitionFile } from './parse.ts';
 import { mapDocumentApps } from './patches.ts';
 import { bracketSecrets, referenceSecrets } from './secret-references.ts';
-import { escapeGoTemplates, listTemplateRoots, renderStrings } from './template.ts';
+import { escapeGoTemplates, listEnvValues, listTemplateRoots, renderStrings } from './template.ts';
 import { restoreBraces } from './variables.ts';
 
 /** The values that definitions can use. */
@@ -39,6 +39,8 @@ export interface RenderedDefinitions extends Definitions {
   secrets: ReadonlyMap<string, string>;
   /** Whether the folder has no git state, so that changes to its files can't be detected. */
   isUnversioned?: boolean;
+  /** The values that `{{env.NAME}}` has taken from the shell. */
+  envValues?: readonly string[];
 }
 
 /**
@@ -83,11 +85,14 @@ export async function renderDefinitions(file: DefinitionFile, sources: RenderSou
   const labelled = git ? await labelSource(rendered, sourceFolder, git, sources.now, sources.isLocal) : rendered;
   // Everything shows an app's id, so a part of it can't be kept secret.
   const ids = allApps(rendered).map(({ id }) => id);
-  const shellValues = (file.shellValues ?? []).filter((value) => !ids.some((id) => id.includes(value)));
+  const isMaskable = (value: string) => !ids.some((id) => id.includes(value));
+  const shellValues = (file.shellValues ?? []).filter(isMaskable);
+  const envValues = listEnvValues(document, sources.values.env).filter(isMaskable);
   const definitions = {
     ...(shellValues.length > 0
       ? { ...mapApps(labelled, (app) => labelMaskedFields(app, shellValues)), shellValues }
       : labelled),
+    ...(envValues.length > 0 && { envValues }),
     ...createLocators(file),
     ...(file.patchedPaths && { patchedFields: keyByAppId(content, file.patchedPaths) }),
     sources: sourceFolder,

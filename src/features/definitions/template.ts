@@ -3,6 +3,7 @@ import Handlebars from 'handlebars';
 import { DevclusterError, messageOf } from '#support/errors';
 import { findClosestWord } from '#support/text/closest-word';
 import { isObject } from '#support/values/is-object';
+import { listStrings } from '#support/values/list-strings';
 import { type Json, mapStrings } from '#support/values/map-strings';
 import { valueAt } from '#support/values/value-at';
 import { chooseDestinationWording, nameSettings } from '#support/wording';
@@ -72,6 +73,13 @@ export function listTemplateRoots(document: Json): Set<string> {
     return text;
   });
   return words;
+}
+
+/** Lists the values of the shell's variables that the document's expressions name, as `{{env.HOME}}` and `{{lookup env "HOME"}}` do. */
+export function listEnvValues(document: Json, env: unknown): string[] {
+  const expressions = listStrings(document).flatMap(({ text }) => text.match(anyExpression) ?? []);
+  const words = expressions.filter((each) => /\benv\b/.test(each)).flatMap((each) => each.match(/[\w-]+/g) ?? []);
+  return words.map((name) => valueAt(env, [name])).filter((value) => typeof value === 'string');
 }
 
 /** `[object Object]`, which Handlebars inserts for a name such as `{{git}}` that stands for a map. */

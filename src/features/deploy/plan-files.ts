@@ -2,7 +2,7 @@
 import { identifyImages } from '../builds/images.ts';
 import type { OperationContext } from '../context.ts';
 import { mapApps } from '../definitions/definition.ts';
-import { labelShellValues } from '../definitions/masked-values.ts';
+import { labelEnvPlaceholderValues, labelShellValues } from '../definitions/masked-values.ts';
 import type { RenderedDefinitions } from '../definitions/render.ts';
 import type { DesiredFiles } from '../loading/load.ts';
 import { planFile } from '../planner/plan.ts';
@@ -36,7 +36,9 @@ export async function planFiles(
   const images = identifyImages(desired.images, !isTarget);
   const policy = { ...commandPolicy, now: new Date(), recordsCommitsInLabels: isTarget };
   const files = desired.definitions.map((file) =>
-    mapApps(file, (app) => labelShellValues(app, file.shellValues ?? [])),
+    mapApps(file, (app) =>
+      labelEnvPlaceholderValues(labelShellValues(app, file.shellValues ?? []), isTarget ? [] : (file.envValues ?? [])),
+    ),
   );
   const planAll = (brokenIds: string[]) =>
     files.map((file) => planFile({ file, images }, running, { ...policy, brokenIds }));

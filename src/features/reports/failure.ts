@@ -2,7 +2,6 @@ import { messageOf } from '#support/errors';
 import { sanitizeForTerminal } from '#support/text/terminal-text';
 import { createClusterClients } from '../../cluster/access/clients.ts';
 import { countInstances } from '../app-state/counts.ts';
-import type { Incident } from '../incidents/types.ts';
 import { keepCluster, shouldKeepFailedCluster } from '../temporary/keep.ts';
 import { createReportFolder, indexReport } from './folders.ts';
 import { summarizeActivity } from './internal/activity.ts';
@@ -10,7 +9,7 @@ import { summarizeIncidents } from './internal/incidents.ts';
 import { formatLastOutput } from './internal/last-output.ts';
 import {
   collectReport,
-  fetchSubjectStatus,
+  type Findings,
   type Report,
   type ReportSubject,
   readServiceLines,
@@ -59,7 +58,7 @@ export async function saveFailure(
 
 /** The report about a failed test, with a summary. */
 export function collectFailure(subject: ReportSubject, test: FailedTest): Promise<Report> {
-  return collectReport(subject, test.startedAt, (incidents) => describeFailure(subject, test, incidents));
+  return collectReport(subject, test.startedAt, (findings) => describeFailure(subject, test, findings));
 }
 
 /**
@@ -82,13 +81,9 @@ export async function concludeFailure(
   return sanitizeForTerminal([head, ...summary, ...lines, ...keptHints].join('\n'), false);
 }
 
-async function describeFailure(
-  subject: ReportSubject,
-  test: FailedTest,
-  incidents: Promise<Incident[]>,
-): Promise<string[]> {
+async function describeFailure(subject: ReportSubject, test: FailedTest, findings: Findings): Promise<string[]> {
   const [status, apps, logs, activity] = await Promise.allSettled([
-    fetchSubjectStatus(subject),
+    findings.status,
     createClusterClients(subject.record.plan).marathon.workloads(),
     readServiceWarnings(subject, test.startedAt),
     summarizeActivity(subject, test.startedAt),
@@ -107,7 +102,7 @@ async function describeFailure(
       lines.push(`  ${app.id}: ${running} of ${desired} running${diagnosis ? `; ${diagnosis.sentence}` : ''}`);
     }
   // The error of a failed start has said all that its incidents would.
-  if (!subject.failedStart) lines.push(...summarizeIncidents(await incidents).map((line) => `  ${line}`));
+  if (!subject.failedStart) lines.push(...summarizeIncidents(await findings.incidents).map((line) => `  ${line}`));
   if (activity.status === 'fulfilled') lines.push(...activity.value.map((line) => `  ${line}`));
   if (logs.status === 'fulfilled') lines.push(...logs.value.map((line) => `  ${line}`));
   return lines;

@@ -7,22 +7,18 @@ import { sleep } from '#support/async/retry';
 import { messageOf } from '#support/errors';
 import { fallBackTo } from '#support/ignored-errors';
 import type { Variables } from '#support/processes/variables';
-import { maskSecrets } from '#support/secrets/mask';
 import { createClusterClients } from '../../cluster/access/clients.ts';
 import type { OpenCluster } from '../../cluster/context.ts';
-import { storedValues } from '../../cluster/data/secret-store.ts';
 import { readServiceLogs } from '../../cluster/nodes/service-logs.ts';
 import { inspectCluster, type StatusDocument } from '../../cluster/status.ts';
 import type { LogLine } from '../../runtime/types.ts';
 import { readDiagnoses, toStatusSource } from '../app-state/observe.ts';
 import type { Definitions } from '../definitions/definition.ts';
-import { findMaskedValues } from '../definitions/masked-values.ts';
-import { listShellValues } from '../definitions/variables.ts';
 import type { Incident } from '../incidents/types.ts';
-import { openSecretStore } from '../secrets/cluster-secrets.ts';
 import { isTaskOf } from '../tasks/app-tasks.ts';
 import { markEntryStarts } from './internal/entry-starts.ts';
 import { fetchSubjectIncidents } from './internal/incidents.ts';
+import { readRedaction, redact, removeUnmaskableQuotes } from './redaction.ts';
 import { readRemovedOutput, removedOutputFolder } from './removed-output.ts';
 import { readTaskOutput, type TaskOutput } from './task-output.ts';
 
@@ -53,6 +49,18 @@ export interface Report {
   summary: string[];
 }
 
+/** What a summary is made of. Neither part quotes a task that may have had a former secret. */
+export interface Findings {
+  status: Promise<StatusDocument>;
+  incidents: Promise<Incident[]>;
+}
+
+/** The tasks' output, and why some of it is missing. */
+export interface CollectedOutput {
+  output: TaskOutput[];
+  problems: string[];
+}
+
 /** A report is often asked for at the moment of a crash, of which Marathon learns about this much later. */
 const statusDelayMs = 300;
 
@@ -65,49 +73,41 @@ const statusDelayMs = 300;
 export async function collectReport(
   subject: ReportSubject,
   since?: number,
-  summarize: (incidents: Promise<Incident[]>) => Promise<string[]> = async () => [],
+  summarize: (findings: Findings) => Promise<string[]> = async () => [],
 ): Promise<Report> {
-  const { record, isOwn, failedStart } = subject;
+  const { record, env, isOwn, failedStart } = subject;
   if (!failedStart) await sleep(statusDelayMs);
   const collectFile = async (name: string, content: Promise<unknown>) =>
     [name, await content.catch((error: unknown) => `can't be read: ${messageOf(error)}\n`)] as const;
-  const ownApps = async () =>
-    (await createClusterClients(record.plan).marathon.appsWithTasks()).filter(({ id }) => isOwn(id));
   const nodeLog = async (name: string) =>
     (await readServiceLines(subject, name, since)).map(({ source, text }) => `${source} ${text}\n`).join('');
-  const apps = ownApps();
-  const incidents = fetchSubjectIncidents(subject, since);
-  const [secrets, tasks, lines, ...namedContents] = await Promise.all([
-    storedValues(openSecretStore(subject, record.name)),
+  const redaction = readRedaction({ env, cluster: record.name, record, pending: failedStart?.definitions, since });
+  const removeQuotes = async <T>(content: T) => removeUnmaskableQuotes(content, await redaction);
+  const apps = fetchOwnApps({ record, isOwn });
+  const status = fetchSubjectStatus(subject).then(removeQuotes);
+  const incidents = fetchSubjectIncidents(subject, since).then(removeQuotes);
+  const [tasks, lines, ...namedContents] = await Promise.all([
     collectTaskOutput(subject, apps, since),
-    summarize(incidents),
-    collectFile('status.json', fetchSubjectStatus(subject)),
+    summarize({ status, incidents }),
+    collectFile('status.json', status),
     collectFile('apps.json', apps),
     collectFile('incidents.json', incidents),
     collectFile('history.json', Promise.resolve(buildHistory(subject))),
     ...(failedStart ? [collectFile('error.txt', Promise.resolve(`${failedStart.message}\n`))] : []),
     ...record.plan.nodes.map(({ name }) => collectFile(`${name}.log`, nodeLog(name))),
   ]);
-  // Everything is redacted in one call, so that a secret that is recognised in one part is removed from all of them.
-  const definitions = failedStart?.definitions ?? [];
-  const unredacted = {
-    pending: definitions.map(({ apps, groups }) => ({ apps, groups })),
-    tasks,
-    lines,
-    contents: namedContents.map(([, content]) => content),
-  };
-  const shellValues = [
-    ...listShellValues(record.config.variables, subject.env),
-    ...definitions.flatMap((each) => each.shellValues ?? []),
-    ...findMaskedValues(unredacted),
-  ];
-  const redacted = maskSecrets(unredacted, { known: [...secrets, ...shellValues] });
+  const contents = namedContents.map(([, content]) => content);
+  const redacted = await redact({ tasks, lines, contents }, await redaction);
   const files = namedContents.map(([name], i) => [name, asText(redacted.contents[i])]);
   return {
     files: { ...Object.fromEntries(files), 'tasks.log': formatTasksLog(redacted.tasks) },
     output: redacted.tasks.output,
     summary: redacted.lines,
   };
+}
+
+async function fetchOwnApps({ record, isOwn }: Pick<ReportSubject, 'record' | 'isOwn'>): Promise<AppInfo[]> {
+  return (await createClusterClients(record.plan).marathon.appsWithTasks()).filter(({ id }) => isOwn(id));
 }
 
 /** @returns the paths of the files */
@@ -119,7 +119,7 @@ export async function writeReport({ files }: Report, folder: string): Promise<st
     .sort();
 }
 
-export function fetchSubjectStatus({ record, runtime, isOwn }: ReportSubject): Promise<StatusDocument> {
+function fetchSubjectStatus({ record, runtime, isOwn }: ReportSubject): Promise<StatusDocument> {
   return inspectCluster(record, runtime, {
     troubles: (...found) => readDiagnoses(toStatusSource(undefined, ...found), { isSelected: isOwn }),
   });
@@ -148,14 +148,13 @@ function buildHistory({ record, calls }: ReportSubject) {
   };
 }
 
-async function collectTaskOutput(
-  { record, env, group, failedStart }: ReportSubject,
+/** The output isn't redacted yet. @param apps the subject's own apps */
+export async function collectTaskOutput(
+  { record, env, group, failedStart }: Pick<ReportSubject, 'record' | 'env' | 'group' | 'failedStart'>,
   apps: Promise<AppInfo[]>,
   since?: number,
-) {
-  const { mesos, marathon } = createClusterClients(record.plan);
-  // The group is fetched for redaction, which finds the secrets of pods nowhere else.
-  const currentGroup = marathon.group(group).catch(fallBackTo(undefined));
+): Promise<CollectedOutput> {
+  const { mesos } = createClusterClients(record.plan);
   // The apps of a run's set-up are outside the worker's group.
   const visibleApps = group === '/' ? [] : await apps.catch(fallBackTo([]));
   const [{ output, problems }, removed] = await Promise.all([
@@ -167,11 +166,10 @@ async function collectTaskOutput(
   return {
     output: [...outputBeforeResets, ...markedOutput].sort((a, b) => a.writtenAt - b.writtenAt),
     problems,
-    definitions: [await currentGroup, ...removed.map(({ definitions }) => definitions)],
   };
 }
 
-function formatTasksLog({ output, problems }: { output: readonly TaskOutput[]; problems: readonly string[] }): string {
+export function formatTasksLog({ output, problems }: CollectedOutput): string {
   const lines = output.flatMap(({ taskId, stream, text }) =>
     text.split('\n').map((line) => `${taskId}/${stream} ${line}\n`),
   );

@@ -22,6 +22,8 @@ export const sourceLabels = {
   imageIds: 'devcluster.image-ids',
   /** Where the values from the user's shell are inside of longer texts: a list of `[path, start, end]` in JSON. */
   shell: 'devcluster.shell',
+  /** Where the values of `{{env.NAME}}` are, in the same form. Apps on a target don't have it. */
+  env: 'devcluster.env',
 } as const;
 
 /** Finds the id to which the label `devcluster.image-ids` pins an image's name. */

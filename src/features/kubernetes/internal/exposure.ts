@@ -29,7 +29,7 @@ export function headlessServiceOf(name: string, labels: Labels): Manifest {
 
 /** Labels become annotations, whose values may be of any length. */
 export function annotationsOf(labels: Labels, warn: ReportWarning): Record<string, unknown> {
-  const localLabels: string[] = [sourceLabels.shell, sourceLabels.imageIds];
+  const localLabels: string[] = [sourceLabels.shell, sourceLabels.env, sourceLabels.imageIds];
   const entries = Object.entries(labels).filter(([key]) => !key.startsWith('HAPROXY_') && !localLabels.includes(key));
   for (const [key, value] of entries)
     if (!isLabelKey(key))

@@ -6,12 +6,18 @@ import { openSecretStore } from '../../../../src/features/secrets/cluster-secret
 import { startStubServer } from '../../../support/stub-server.ts';
 import { createProject, recordCluster, startCommand } from '../recorded-cluster.ts';
 
-/** Writes the bundle of a cluster with one app and one stored secret. @returns the text of the unpacked archive */
+/** Writes the bundle of a cluster with one app and one secret, which was replaced once. @returns the text of the unpacked archive */
 async function writeBundle(app: object): Promise<string> {
   const project = await createProject();
-  const apps = [{ id: '/web', ...app }];
-  await recordCluster(project, await startStubServer((path) => ({ json: path === '/v2/apps' ? { apps } : {} })));
-  await openSecretStore(project, 'test').set('key', Buffer.from('stored-value'));
+  const apps = [{ id: '/web', version: '2026-01-01T00:00:00.000Z', ...app }];
+  const responses: Record<string, unknown> = {
+    '/v2/apps': { apps },
+    '/v2/apps/web/versions': { versions: [] },
+    '/v2/pods/::status': [],
+    '/state': { frameworks: [], completed_frameworks: [] },
+  };
+  await recordCluster(project, await startStubServer((path) => ({ json: responses[path] ?? {} })));
+  for (const value of ['former/value+', 'stored-value']) await openSecretStore(project, 'test').set('key', value);
   const file = join(project.cwd, 'bundle.tar.gz');
   const { exitCode, output } = startCommand(project, 'support-bundle', '--output', file);
   expect(await exitCode, output.stderr).toBe(0);
@@ -28,4 +34,16 @@ it("removes a stored secret's value from a support bundle", async () => {
   const text = await writeBundle({ cmd: 'serve stored-value' });
   expect(text).toContain('"cmd": "serve ');
   expect(text).not.toContain('stored-value');
+});
+
+it('removes the value that a secret had before from a support bundle', async () => {
+  const text = await writeBundle({ cmd: 'serve --as=former/value+ now' });
+  expect(text).toContain('"cmd": "serve --as=(removed) now"');
+});
+
+it('keeps only the scheme, host and port of the URLs in a support bundle', async () => {
+  const env = { HOOK: 'https://hooks.example.com:8443/services/q8Zr2LmN4vXk' };
+  const text = await writeBundle({ env, cmd: 'curl https://example.com/sesame; echo q8Zr2LmN4vXk' });
+  expect(text).toContain('"HOOK": "https://hooks.example.com:8443/(removed)"');
+  expect(text).not.toMatch(/sesame|q8Zr2LmN4vXk/);
 });

@@ -1,0 +1,128 @@
+// Removes the secrets from a report or a support bundle. A value can only be masked while it is known, so this also leaves
+// out what tasks with other secrets have written.
+import { fallBackTo, publishIgnoredError } from '#support/ignored-errors';
+import type { Variables } from '#support/processes/variables';
+import { addRemainders, maskSecrets } from '#support/secrets/mask';
+import { listUrlTokens } from '#support/secrets/url-tokens';
+import { listStrings } from '#support/values/list-strings';
+import type { MesosClient, TaskState } from '../../clients/mesos.ts';
+import { createClusterClients } from '../../cluster/access/clients.ts';
+import { findPastValues, listReplacements } from '../../cluster/data/secret-history.ts';
+import { createSecretStore, storedValues } from '../../cluster/data/secret-store.ts';
+import type { ClusterRecord } from '../../cluster/state/record.ts';
+import { statePaths } from '../../runtime/paths.ts';
+import { allApps, type Definitions } from '../definitions/definition.ts';
+import { findMaskedValues, listEnvPlaceholderValues, listTextsFromShell } from '../definitions/masked-values.ts';
+import { listShellValues } from '../definitions/variables.ts';
+import { isTaskOf } from '../tasks/app-tasks.ts';
+import { fetchKnownVersions, type KnownVersion, listGroupMembers } from './internal/known-versions.ts';
+import { removeTaskQuotes, type TaskFilter } from './internal/task-quotes.ts';
+import { type ClusterPast, listPossibleVersions, mayHaveHadFormerSecret } from './internal/unmaskable-tasks.ts';
+import { readRemovedOutput, removedOutputFolder } from './removed-output.ts';
+
+export interface RedactionRequest {
+  env: Variables;
+  cluster: string;
+  /** It is undefined if the cluster doesn't exist, or its record can't be read. */
+  record: ClusterRecord | undefined;
+  /** The definitions that were being deployed, which Marathon may not have. */
+  pending?: readonly Definitions[] | undefined;
+  /** Limits the resets whose apps are read; in milliseconds since 1970. */
+  since?: number | undefined;
+  /** Also masks the values of `{{env.NAME}}`, and leaves out what tasks without a known definition have written. */
+  isStrict?: boolean;
+  onUnreadableSecret?: (error: unknown) => void;
+}
+
+/** Tells what is secret in a cluster. */
+export interface Redaction {
+  secretsDir: string;
+  known: readonly string[];
+  /** The definitions and settings, which tell by names and positions which other values are secret. */
+  context: unknown;
+  unmaskableTasks: TaskFilter;
+}
+
+const requestTimeoutMs = 5000;
+
+/** Never rejects. A task counts as unknown if Marathon or Mesos doesn't respond. */
+export async function readRedaction(request: RedactionRequest): Promise<Redaction> {
+  const { env, cluster, record, pending = [], isStrict = false } = request;
+  const { secretsDir } = statePaths(env).cluster(cluster);
+  const store = createSecretStore(secretsDir);
+  const clients = record?.plan && createClusterClients(record.plan, requestTimeoutMs);
+  const [stored, secrets, replacements, deployed = [], tasks, resets] = await Promise.all([
+    storedValues(store, request.onUnreadableSecret ?? publishIgnoredError),
+    store.list().catch(fallBackTo([])),
+    listReplacements(secretsDir),
+    clients && fetchKnownVersions(clients.marathon).catch(fallBackTo([])),
+    clients && fetchTasks(clients.mesos).catch(fallBackTo(undefined)),
+    readRemovedOutput(removedOutputFolder(env, cluster), request.since).catch(fallBackTo([])),
+  ]);
+  const versions: KnownVersion[] = [
+    ...deployed,
+    ...resets.flatMap(({ definitions }) => listGroupMembers(definitions)),
+    ...pending.flatMap(allApps).map(({ id, definition }) => ({ id, storedAt: 0, definition })),
+  ];
+  const definitions = versions.map(({ definition }) => definition);
+  const context = { definitions, config: record?.config };
+  const shellValues = [
+    ...listShellValues(record?.config.variables, env),
+    ...pending.flatMap((each) => each.shellValues ?? []),
+    ...definitions.flatMap(listTextsFromShell),
+    ...(isStrict ? definitions.flatMap(listEnvPlaceholderValues) : []),
+  ];
+  // Everything shows an app's id, so a part of it can't be kept secret.
+  const tokens = listVariableTokens([context, { env: stored }]).filter(
+    (token) => !versions.some(({ id }) => id.includes(token)),
+  );
+  const past = { versions, startTimes: tasks?.startTimes ?? new Map(), secrets, replacements };
+  return {
+    secretsDir,
+    known: [...stored, ...addRemainders([...new Set(shellValues)]), ...tokens],
+    context,
+    unmaskableTasks: selectUnmaskableTasks(past, tasks?.activeIds, isStrict),
+  };
+}
+
+/** Redact all parts in one call, so that a secret that is recognised in one of them is removed from all. */
+export async function redact<T>(content: T, { secretsDir, known, context, unmaskableTasks }: Redaction): Promise<T> {
+  const remaining = removeTaskQuotes(content, unmaskableTasks);
+  // A task may have passed its secret on, as to another app or into a volume.
+  const formerSecrets = await findPastValues(
+    secretsDir,
+    listStrings(remaining).map(({ text }) => text),
+  );
+  return maskSecrets(remaining, { known: [...known, ...formerSecrets, ...findMaskedValues(content)], context });
+}
+
+/** Removes the quotes of unmaskable tasks from a document that is about to be turned into sentences. */
+export function removeUnmaskableQuotes<T>(content: T, { unmaskableTasks }: Redaction): T {
+  return removeTaskQuotes(content, unmaskableTasks);
+}
+
+async function fetchTasks(mesos: MesosClient): Promise<{ startTimes: Map<string, number>; activeIds: string[] }> {
+  const state = await mesos.state();
+  const frameworks = [...state.frameworks, ...state.completed_frameworks];
+  const active = frameworks.flatMap(({ tasks, unreachable_tasks = [] }) => [...tasks, ...unreachable_tasks]);
+  const toEntry = ({ id, statuses: [first] }: TaskState) => [id, first ? first.timestamp * 1000 : Date.now()] as const;
+  return {
+    startTimes: new Map([...frameworks.flatMap((each) => each.completed_tasks), ...active].map(toEntry)),
+    activeIds: active.map(({ id }) => id),
+  };
+}
+
+/** @param activeIds is undefined if Mesos doesn't respond */
+function selectUnmaskableTasks(past: ClusterPast, activeIds: string[] | undefined, isStrict: boolean): TaskFilter {
+  const isSelected = (taskId: string) =>
+    (isStrict && listPossibleVersions(past, taskId).length === 0) || mayHaveHadFormerSecret(past, taskId);
+  const hasSelected = (app: string) =>
+    activeIds?.some((id) => isTaskOf(id, app) && isSelected(id)) ?? past.replacements.length > 0;
+  return { isSelected, hasSelected };
+}
+
+/** Lists what may be tokens in the URLs of variables, also of those that Docker's parameters and patches set. */
+function listVariableTokens(document: unknown): string[] {
+  const isVariable = (step: unknown) => /^(?:env|environment|variables|parameters)(?:\.|$)/.test(String(step));
+  return listStrings(document).flatMap(({ steps, text }) => (steps.some(isVariable) ? listUrlTokens(text) : []));
+}

@@ -1,0 +1,26 @@
+import { expect, it } from 'vitest';
+import { cutUrls, listUrlTokens } from '#support/secrets/url-tokens';
+
+it.each([
+  ['https://hooks.example.com/services/T0/B0/token', 'https://hooks.example.com/(removed)'],
+  ['https://example.com:8443?code=token', 'https://example.com:8443/(removed)'],
+  ['wss://[::1]:80#token', 'wss://[::1]:80/(removed)'],
+  ['amqp://token@queue', 'amqp://(removed)@queue'],
+  ['jdbc:sqlserver://db:1433;key=token', 'jdbc:sqlserver://db:1433/(removed)'],
+  ['http://a/token,http://b/token', 'http://a/(removed)'],
+  ["curl 'http://a/token' && echo (http://b/token).", "curl 'http://a/(removed)' && echo (http://b/(removed))."],
+  [String.raw`{"hook":"https:\/\/a\/token"}`, String.raw`{"hook":"https:\/\/a/(removed)"}`],
+  ['http://a/b?key=(removed)', 'http://a/(removed)'],
+])('cuts the URLs in %s', (text, expected) => {
+  expect(cutUrls(text)).toBe(expected);
+});
+
+it.each(['http://a:80', 'see http://a/.', 'zk://a:2181,b:2181', 'unix:///run/docker.sock', '/v2/apps'])(
+  'leaves %s as it is',
+  (text) => expect(cutUrls(text)).toBe(text),
+);
+
+it("lists the parts of a URL's path and query that may be tokens, but no ordinary words", () => {
+  const url = 'https://hooks1.example.com/services/T0AAAAAAA/plum-otter-lantern?channel=ZrLmNvXk';
+  expect(listUrlTokens(url)).toEqual(['T0AAAAAAA', 'plum-otter-lantern', 'ZrLmNvXk']);
+});
