@@ -44,7 +44,10 @@ export async function assertListIsInForce(
   const refuse = (message: string, hint: string) =>
     new DevclusterError('conflict', 'ISOLATION_DIFFERS', message, { hint });
   if (settings && runsProcessesWithoutConsent(record, env.DEVCLUSTER_RUNTIME || settings.runtime))
-    throw refuse(`'${name}' runs local processes, but ${settings.path} asks for Docker`, adviseOnRuntime('process'));
+    throw refuse(
+      `'${name}' runs local processes, but ${env.DEVCLUSTER_RUNTIME ? 'DEVCLUSTER_RUNTIME' : settings.path} asks for Docker`,
+      adviseOnRuntime('process'),
+    );
   if (isOpenedByVariable(env)) return;
   const isOpen = runtime === 'docker' && !plan.router;
   if (isOpen && settings?.allowed === undefined && (settings || isOpenWithoutConsent(record)))

@@ -129,6 +129,12 @@ export function omitSourceLabels({ labels }: WorkloadFields): Record<string, str
   return Object.fromEntries(Object.entries(labels ?? {}).filter(([name]) => !folderLabelNames.includes(name)));
 }
 
+/** Returns the labels by which stored versions are compared. Versions of earlier releases lack `devcluster.env`. */
+export function selectComparedLabels(version: WorkloadFields): Record<string, string> {
+  const { [sourceLabels.env]: _, ...labels } = omitSourceLabels(version);
+  return labels;
+}
+
 /** Whether a changed field is a label that is no reason to replace tasks. {@link hasSameSource} compares the checkout's label. */
 export function isIncidental({ path, before, after }: { path: string; before?: unknown; after?: unknown }): boolean {
   const { commit, image, ...incidental } = sourceLabels;

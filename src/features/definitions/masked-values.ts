@@ -67,8 +67,11 @@ export function listTextsFromShell(app: unknown): string[] {
   return values.flatMap((value) => [value, ...listLongLines(value)]);
 }
 
-export function listEnvPlaceholderValues(app: unknown): string[] {
-  return readLocatedValues(app, sourceLabels.env);
+/** Lists the values of `{{env.NAME}}` of all apps and pods in a JSON value. */
+export function findEnvPlaceholderValues(document: unknown): string[] {
+  if (document === null || typeof document !== 'object') return [];
+  const own = readLocatedValues(document, sourceLabels.env);
+  return [...own, ...Object.values(document).flatMap(findEnvPlaceholderValues)];
 }
 
 function readLocatedValues(app: unknown, label: string): string[] {

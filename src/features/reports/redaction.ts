@@ -12,7 +12,7 @@ import { createSecretStore, storedValues } from '../../cluster/data/secret-store
 import type { ClusterRecord } from '../../cluster/state/record.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import { allApps, type Definitions } from '../definitions/definition.ts';
-import { findMaskedValues, listEnvPlaceholderValues, listTextsFromShell } from '../definitions/masked-values.ts';
+import { findEnvPlaceholderValues, findMaskedValues, listTextsFromShell } from '../definitions/masked-values.ts';
 import { listShellValues } from '../definitions/variables.ts';
 import { isTaskOf } from '../tasks/app-tasks.ts';
 import { fetchKnownVersions, type KnownVersion, listGroupMembers } from './internal/known-versions.ts';
@@ -41,6 +41,7 @@ export interface Redaction {
   /** The definitions and settings, which tell by names and positions which other values are secret. */
   context: unknown;
   unmaskableTasks: TaskFilter;
+  isStrict: boolean;
 }
 
 const requestTimeoutMs = 5000;
@@ -70,30 +71,34 @@ export async function readRedaction(request: RedactionRequest): Promise<Redactio
     ...listShellValues(record?.config.variables, env),
     ...pending.flatMap((each) => each.shellValues ?? []),
     ...definitions.flatMap(listTextsFromShell),
-    ...(isStrict ? definitions.flatMap(listEnvPlaceholderValues) : []),
+    ...(isStrict ? findEnvPlaceholderValues(definitions) : []),
   ];
   // Everything shows an app's id, so a part of it can't be kept secret.
-  const tokens = listVariableTokens([context, { env: stored }]).filter(
-    (token) => !versions.some(({ id }) => id.includes(token)),
-  );
+  const tokens = listVariableTokens([context, { env: stored }])
+    .filter((token) => !versions.some(({ id }) => id.includes(token)))
+    // A report has to show names such as that of the database `notes_development`.
+    .filter((token) => isStrict || !/^[a-z_]+$/.test(token));
   const past = { versions, startTimes: tasks?.startTimes ?? new Map(), secrets, replacements };
   return {
     secretsDir,
     known: [...stored, ...addRemainders([...new Set(shellValues)]), ...tokens],
     context,
     unmaskableTasks: selectUnmaskableTasks(past, tasks?.activeIds, isStrict),
+    isStrict,
   };
 }
 
 /** Redact all parts in one call, so that a secret that is recognised in one of them is removed from all. */
-export async function redact<T>(content: T, { secretsDir, known, context, unmaskableTasks }: Redaction): Promise<T> {
+export async function redact<T>(content: T, redaction: Redaction): Promise<T> {
+  const { secretsDir, known, context, unmaskableTasks, isStrict } = redaction;
   const remaining = removeTaskQuotes(content, unmaskableTasks);
   // A task may have passed its secret on, as to another app or into a volume.
   const formerSecrets = await findPastValues(
     secretsDir,
     listStrings(remaining).map(({ text }) => text),
   );
-  return maskSecrets(remaining, { known: [...known, ...formerSecrets, ...findMaskedValues(content)], context });
+  const labelled = [...findMaskedValues(content), ...(isStrict ? findEnvPlaceholderValues(content) : [])];
+  return maskSecrets(remaining, { known: [...known, ...formerSecrets, ...labelled], context });
 }
 
 /** Removes the quotes of unmaskable tasks from a document that is about to be turned into sentences. */

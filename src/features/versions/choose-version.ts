@@ -5,7 +5,7 @@ import type { PodJson } from '#protocols/marathon/pods';
 import { isWorking } from '#protocols/marathon/resident-upgrade';
 import type { AppInfo } from '#protocols/marathon/types';
 import { definitionOf, listInstances, type Workload } from '#protocols/marathon/workload';
-import { hasSameSource, omitSourceLabels } from '../builds/code-version.ts';
+import { hasSameSource, selectComparedLabels } from '../builds/code-version.ts';
 import { readInstanceCount } from '../definitions/definition.ts';
 import { compareApp } from './differences.ts';
 import { differInScaleOnly, labelledFolder, type StoredVersion, scaleTo } from './restore-plan.ts';
@@ -121,4 +121,7 @@ function haveSameConfiguration(a: StoredVersion, b: StoredVersion): boolean {
   );
 }
 
-const withoutSource = (version: StoredVersion): StoredVersion => ({ ...version, labels: omitSourceLabels(version) });
+const withoutSource = (version: StoredVersion): StoredVersion => ({
+  ...version,
+  labels: selectComparedLabels(version),
+});

@@ -10,7 +10,7 @@ import { adaptCommands } from '#support/command-lines';
 import { quoteShellWord } from '#support/processes/shell-quoting';
 import { sameJson } from '#support/values/same-json';
 import { chooseDeployWording } from '#support/wording';
-import { commitOf, hasSameSource, omitSourceLabels } from '../builds/code-version.ts';
+import { commitOf, hasSameSource, omitSourceLabels, selectComparedLabels } from '../builds/code-version.ts';
 import type { GitInfo } from '../checkout/git-info.ts';
 import { mentionsFolder } from '../checkout/named-paths.ts';
 import type { WorkloadDefinition } from '../definitions/shape.ts';
@@ -155,5 +155,5 @@ function withoutScale(app: StoredVersion): object {
 }
 
 function withoutSource(app: StoredVersion): object {
-  return { ...definitionOf(app), labels: omitSourceLabels(app) };
+  return { ...definitionOf(app), labels: selectComparedLabels(app) };
 }

@@ -3,17 +3,24 @@ import { removedMarker } from './uri-credentials.ts';
 
 /** The groups are the scheme, the authority and the rest. JSON inside a text may escape its slashes. */
 const urlPattern = /(?<![a-z\d+])([a-z][a-z\d+]{0,30}:\\*\/\\*\/)([^\s"<>/?#;\\]*)([^\s"<>]*)/gi;
+/** Matches the rest of a URL whose scheme, or whose whole beginning, has been masked. The first group ends with the host. */
+const maskedUrlPattern = /(\(removed\)(?::\\*\/\\*\/[^\s"<>/?#;\\]*)?)(\\*[/?#][^\s"<>]*)/g;
 /** These characters after a URL belong to the sentence or the command around it. */
 const closingPattern = /(?:['`,.:;\\\]]|(?<!\(removed)\)){1,8}$/;
 
 /** Keeps only the scheme, host and port of each URL in a text. The path of a Unix socket stays, since that is its address. */
 export function cutUrls(text: string): string {
-  return text.replace(urlPattern, (url, scheme: string, authority: string, rest: string) => {
+  const withoutMaskedUrls = text.replace(maskedUrlPattern, (_, start: string, rest: string) => start + cutRest(rest));
+  return withoutMaskedUrls.replace(urlPattern, (url, scheme: string, authority: string, rest: string) => {
     if (scheme === 'unix://') return url;
     const host = authority.replace(/^.*@/, `${removedMarker}@`);
-    const closing = closingPattern.exec(rest)?.[0] ?? '';
-    return scheme + host + (rest.length - closing.length > 1 ? `/${removedMarker}${closing}` : rest);
+    return scheme + host + cutRest(rest);
   });
+}
+
+function cutRest(rest: string): string {
+  const closing = closingPattern.exec(rest)?.[0] ?? '';
+  return rest.length - closing.length > 1 ? `/${removedMarker}${closing}` : rest;
 }
 
 /** Lists the parts of the paths and queries in a text's URLs that may be tokens, which a program may print alone. */

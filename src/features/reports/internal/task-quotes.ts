@@ -11,7 +11,7 @@ export interface TaskFilter {
 
 /** These fields have a task's output, a message about the task, or a part of its definition. */
 const quotingField =
-  /^(text|sentence|lines?|finalLines|observations|message|end|answer|awaits|request|response|lastResponse|lastFailureCause|container|discovery|health_check|user)$/;
+  /^(text|sentence|lines?|finalLines|observations|message|end|answer|awaits|request|response|lastResponse|lastFailureCause|container|labels|discovery|health_check|user)$/;
 /** The first group is the beginning of a service's log line about a task, and the second is the task's id. */
 const loggedMessage = /( task=(\S+) .{0,200}?\b(?:message|reason)=).*/g;
 

@@ -47,3 +47,9 @@ it('keeps only the scheme, host and port of the URLs in a support bundle', async
   expect(text).toContain('"HOOK": "https://hooks.example.com:8443/(removed)"');
   expect(text).not.toMatch(/sesame|q8Zr2LmN4vXk/);
 });
+
+it('cuts a URL whose beginning came from the shell', async () => {
+  const labels = { 'devcluster.env': JSON.stringify([[['cmd'], 5, 24]]) };
+  const text = await writeBundle({ labels, cmd: 'curl https://example.com/sesame' });
+  expect(text).toContain('"cmd": "curl (removed)/(removed)"');
+});

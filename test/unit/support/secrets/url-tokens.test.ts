@@ -10,6 +10,8 @@ it.each([
   ['http://a/token,http://b/token', 'http://a/(removed)'],
   ["curl 'http://a/token' && echo (http://b/token).", "curl 'http://a/(removed)' && echo (http://b/(removed))."],
   [String.raw`{"hook":"https:\/\/a\/token"}`, String.raw`{"hook":"https:\/\/a/(removed)"}`],
+  ['curl (removed)/services/token', 'curl (removed)/(removed)'],
+  ['(removed)://a:80/token', '(removed)://a:80/(removed)'],
   ['http://a/b?key=(removed)', 'http://a/(removed)'],
 ])('cuts the URLs in %s', (text, expected) => {
   expect(cutUrls(text)).toBe(expected);
