@@ -24,4 +24,4 @@ network:
 patches:
   - app: /web
     set:
-      env.DATABASE_URL: "postgres://postgres:devcluster@postgres.catalog.marathon.mesos:5432/notes"
+      env.DATABASE_URL: "{{catalog.postgres.url}}"

@@ -17,3 +17,11 @@ export function keptDefaults(
   if (entry !== 'minio' || !installedImage?.startsWith(`${image}:`) || hasChosenOtherImage) return {};
   return { image, version: installedImage.slice(image.length + 1) };
 }
+
+/** Up to release 0.14.0, this was the default of the option `password`. Data of that time still has it. */
+export const earlierPassword = 'devcluster';
+
+/** Whether a built-in entry of this name had that default. */
+export function hadEarlierPassword(entry: string | undefined): boolean {
+  return ['mariadb', 'minio', 'mongodb', 'mysql', 'postgres', 'rabbitmq', 'redis'].includes(entry ?? '');
+}

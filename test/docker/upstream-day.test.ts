@@ -58,13 +58,14 @@ const timeouts: Flags = {
 
 const postgres = { entry: 'postgres', options: { version: standInVersion } };
 const database = '/catalog/postgres';
-const databaseUrl = 'postgres://postgres:devcluster@postgres.catalog.marathon.mesos:5432/app';
+/** The stand-in for the image needs no password. */
+const databaseUrl = 'postgres://postgres@postgres.catalog.marathon.mesos:5432/app';
 const secret = 'a secret\nof two lines';
 const web = {
   id: '/web',
   cpus: 0.1,
   mem: 64,
-  env: { DATABASE_URL: databaseUrl, API_KEY: '{{secret.key}}' },
+  env: { DATABASE_URL: '{{catalog.postgres.url}}', API_KEY: '{{secret.key}}' },
   networks: [{ mode: 'container/bridge' }],
   container: {
     type: 'DOCKER',

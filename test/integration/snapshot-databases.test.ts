@@ -26,21 +26,4 @@ describe.skipIf(none)('snapshots of PostgreSQL and Redis', () => {
     await follow(workspace, refused, /^catalog add /);
     expect((await workspace.run('snapshot', 'restore', 'shop')).code).toBe(0);
   });
-
-  it("warn of another password for as long as the entry has the snapshot's data", { tags: ['release'] }, async ({
-    workspace,
-    cluster: _,
-  }) => {
-    const add = async (...settings: string[]) =>
-      (await workspace.run('catalog', 'add', 'postgres', ...settings)).stderr;
-    await add('--set', 'password=theirs');
-    await workspace.run('snapshot', 'save', '--file', 'theirs.tar', '--json').json();
-    await workspace.run('catalog', 'remove', 'postgres', '--yes', '--json').json();
-    await add();
-    const restored = await workspace.run('snapshot', 'restore', '--file', 'theirs.tar');
-    expect([restored.code, restored.stderr]).toEqual([0, expect.stringContaining('another password')]);
-    expect(await add()).toContain('another password');
-    await follow(workspace, restored, /^trash restore /);
-    expect(await add()).not.toContain('another password');
-  });
 });

@@ -256,6 +256,7 @@ export const errorCodes = {
     BAD_ENTRY_NAME: "The name can't be the id of an app in the catalog's group.",
     NAME_TAKEN: 'Another entry or app already has the id that this entry would get.',
     NOT_ADDED: "The entry hasn't been added to this cluster.",
+    WRONG_CATALOG_PASSWORD: 'A definition logs in to an entry with another password than the entry has.',
     OTHER_RUNTIME: 'The entry only runs on clusters of the other runtime.',
     PROGRAM_MISSING: "With local processes, the entry needs a program that isn't installed.",
     NOT_IN_TRASH: "The trash has no data of this app, or some nodes couldn't be asked.",

@@ -11,11 +11,14 @@ import {
   type InstalledEntry,
   installedEntries,
 } from '../../features/catalog/installed.ts';
+import { getsRandomPassword, parseUrlLogin, randomPassword } from '../../features/catalog/password.ts';
 import { prepareEntry } from '../../features/catalog/prepare.ts';
 import { catalogGroup } from '../../features/definitions/own-groups.ts';
 import { addEntry, entryTimeoutSeconds } from '../../features/deploy/add-entry.ts';
 import { forgetListedApp } from '../../features/deploy/listed-apps.ts';
 import type { Diagnosis } from '../../features/diagnosis/diagnose.ts';
+import { createSession } from '../../features/recovery/session.ts';
+import { startWithLogins, waitForUpdatedApps } from '../../features/recovery/update-logins.ts';
 import { withAppLock } from '../../features/targets/app-lock.ts';
 import type { Destination } from '../../features/targets/destination.ts';
 import { isRestorable } from '../../features/trash/loss.ts';
@@ -51,6 +54,7 @@ export async function run(context: Context<'catalog'>): Promise<number> {
 async function show(context: Context<'catalog'>, { page, folder, ...entry }: CatalogEntry): Promise<number> {
   const { output, progress } = context;
   const { style } = output;
+  if (getsRandomPassword(entry.options)) entry.options = { ...entry.options, password: randomPassword };
   const options = Object.entries(entry.options).map(([name, value]) => [`  --set ${name}=${value}`]);
   const lines = options.length > 0 ? ['', style.bold('Options, with their defaults'), formatTable(options, style)] : [];
   const pageText = isBuiltIn({ name: entry.name, folder }) ? adaptCommands(page) : page;
@@ -69,13 +73,20 @@ function addressingOf({ cluster }: Destination) {
 
 async function add(context: Context<'catalog'>, destination: Destination, text: string): Promise<number> {
   const choices = { name: context.options.name, settings: context.options.set ?? [] };
+  const options = await readDeployOptions(context, destination);
   const { id, deployed: result } = await addEntry(context, destination, text, {
-    ...(await readDeployOptions(context, destination)),
+    ...options,
     timeoutSeconds: context.options.timeout ?? entryTimeoutSeconds,
     wish: choices,
     confirm: (entry) => confirmOverwrite(context, destination, `Add ${entry.id}`, [entry.id]),
   });
   await forgetListedApp(context, destination, id);
+  const { cluster } = destination;
+  if (cluster) {
+    const session = createSession(context, { ...destination, cluster }, options);
+    const { updated } = await startWithLogins(session);
+    if ('state' in result) await waitForUpdatedApps(session, updated);
+  }
   // With --no-wait, the result has no `state`, and the entry has no address to show yet.
   if (!('state' in result) || result.state === 'failed') return reportDeployments(context, [result]);
   const added = findInstalledEntry(await destination.marathon.appsWithTasks(), id, addressingOf(destination));
@@ -86,10 +97,11 @@ async function add(context: Context<'catalog'>, destination: Destination, text: 
   return exitCodes.ok;
 }
 
-function formatAddedEntry({ id, urls }: InstalledEntry, entry: string, style: Style): string {
+function formatAddedEntry({ id, urls, options: { password } }: InstalledEntry, entry: string, style: Style): string {
   const rows = urls && [
     ['  from this machine', urls.here],
     ['  in the cluster', urls.inCluster],
+    ...(password && !parseUrlLogin(urls.here) ? [['  password', String(password)]] : []),
   ];
   return [
     `${style.bold(id)} is ready`,

@@ -7,6 +7,12 @@ import { hasPendingInput } from '#support/processes/pending-input';
 import { sanitizeForTerminal } from '#support/text/terminal-text';
 import { createLostNodesQuery } from '../../cluster/status.ts';
 import { warnOfOtherCheckout } from '../../features/builds/other-checkout.ts';
+import { lookUpLogin, readLogins } from '../../features/catalog/logins.ts';
+import {
+  fillCatalogValues,
+  listCatalogReferences,
+  markCatalogValues,
+} from '../../features/definitions/catalog-values.ts';
 import { folderOf } from '../../features/definitions/local-settings.ts';
 import { referenceSecrets } from '../../features/definitions/secret-references.ts';
 import { describeAbsent } from '../../features/diagnosis/text.ts';
@@ -207,7 +213,8 @@ async function buildJobEnvironment(context: Context<'job'>, destination: Destina
     const [name = '', ...value] = text.split('=');
     return [name, value.length > 0 ? value.join('=') : (context.env[name] ?? '')];
   });
-  const { document, secretLocations } = referenceSecrets({ env: Object.fromEntries(variables) }, '--env');
+  const filled = await fillInEntries(destination, Object.fromEntries(variables));
+  const { document, secretLocations } = referenceSecrets({ env: filled }, '--env');
   await checkSecrets(context, destination, [{ source: '--env', apps: [], groups: [], secrets: secretLocations }]);
   const { env } = document as { env: Record<string, string | { secret: string }> };
   return Object.entries(env).map(([name, value]) =>
@@ -215,4 +222,12 @@ async function buildJobEnvironment(context: Context<'job'>, destination: Destina
       ? { name, value }
       : { name, type: 'SECRET', secret: { type: 'REFERENCE', reference: { name: value.secret } } },
   );
+}
+
+/** Fills in `{{catalog.NAME.url}}` and `{{catalog.NAME.password}}`. */
+async function fillInEntries({ marathon }: Destination, env: Record<string, string>): Promise<Record<string, string>> {
+  const marked = { env: markCatalogValues(env) as Record<string, string> };
+  if (listCatalogReferences(marked).length === 0) return env;
+  const logins = readLogins(await marathon.apps());
+  return fillCatalogValues(marked, (reference) => lookUpLogin(logins, reference, '--env')).env;
 }

@@ -1,9 +1,11 @@
 import { mkdir } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { normalizeId } from '#protocols/marathon/definition/path-id';
+import { DevclusterError } from '#support/errors';
 import { maskSecrets } from '#support/secrets/mask';
 import type { Json } from '#support/values/map-strings';
-import { toDefinitions } from '../../features/definitions/definition.ts';
+import { formatCatalogPlaceholder, listCatalogReferences } from '../../features/definitions/catalog-values.ts';
+import { allApps, toDefinitions } from '../../features/definitions/definition.ts';
 import { listMaskedValues } from '../../features/definitions/masked-values.ts';
 import type { RenderedDefinitions } from '../../features/definitions/render.ts';
 import { extractDefinitions } from '../../features/definitions/responses.ts';
@@ -61,6 +63,18 @@ async function loadDefinitionFiles(context: Context<'generate'>): Promise<Render
     image: (file) => unbuiltImage(basename(dirname(resolve(context.cwd, file)))),
     lenient: true,
   });
+  for (const file of definitions) {
+    const [reference] = listCatalogReferences(allApps(file));
+    if (reference)
+      throw new DevclusterError(
+        'usage',
+        'TEMPLATE_ERROR',
+        `${file.source}: Kubernetes has nothing to fill in for ${formatCatalogPlaceholder(reference)}`,
+        {
+          hint: 'Write the value for Kubernetes into the file, and set the placeholder with `patches` in devcluster.yml.',
+        },
+      );
+  }
   return definitions;
 }
 

@@ -47,7 +47,9 @@ export interface JournalSwap {
   /** The time under which all replaced data goes to the trash, so that each app's is one removal. */
   replacedAt: number;
   volumes: JournalVolume[];
-  /** The labels with which catalog entries start again, by app, where they must describe other data than before. */
+  /** The labels with which catalog entries start again, by app, where they must describe other data than before.
+   * They include the password that the entry adopts.
+   */
   labels: Record<string, Record<string, string> | undefined>;
 }
 

@@ -1,4 +1,5 @@
 import { definitionRollbackParameter, purposeParameter } from '#protocols/marathon/activity';
+import { keepDataPassword } from '../../features/catalog/password.ts';
 import { toAppDefinition } from '../../features/definitions/responses.ts';
 import { labelledFolder, planRestore, type StoredVersion } from '../../features/versions/restore-plan.ts';
 import { replaceApp, replacePod, restoreVersion } from '../data/actions.ts';
@@ -16,7 +17,8 @@ const definitionRollbackQuery = `&${definitionRollbackParameter}=true`;
  * files.
  * @param isScaled whether the target has another number of instances than Marathon has stored with it
  */
-export async function restore(current: StoredVersion, target: StoredVersion, isScaled = false): Promise<void> {
+export async function restore(current: StoredVersion, stored: StoredVersion, isScaled = false): Promise<void> {
+  const target = keepDataPassword(stored, current);
   const { id } = current;
   const { version } = target;
   const isPod = 'containers' in current;
@@ -26,7 +28,7 @@ export async function restore(current: StoredVersion, target: StoredVersion, isS
     await assertStillCurrent(current);
     const replace = isPod ? replacePod : replaceApp;
     if (plan.kind === 'relabelled') return replace(id, JSON.stringify(plan.definition), force, definitionRollbackQuery);
-    if (!isPod && !isScaled) return restoreVersion(id, version, force);
+    if (!isPod && !isScaled && target === stored) return restoreVersion(id, version, force);
     return replace(id, JSON.stringify(toAppDefinition(target)), force, `&${purposeParameter}=rollback`);
   };
   const isDone = await performChange(`Rolled back ${id} to the version of ${formatDate(version)}`, {

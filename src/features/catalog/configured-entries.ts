@@ -6,12 +6,16 @@ import { nameSettings } from '#support/wording';
 import { isInRepository } from '../../config/entry-names.ts';
 import type { CatalogItem, ClusterConfig } from '../../config/types.ts';
 import type { OperationContext } from '../context.ts';
+import type { EntryLogins } from '../definitions/catalog-values.ts';
+import { allApps } from '../definitions/definition.ts';
 import { catalogGroup } from '../definitions/own-groups.ts';
 import type { RenderedDefinitions } from '../definitions/render.ts';
-import { describeTargetDestination } from './destination.ts';
+import { describeTargetDestination, type EntryDestination } from './destination.ts';
+import type { CatalogEntry } from './entry.ts';
 import { deriveEntryName, withEntry } from './find.ts';
 import { entryId } from './installed.ts';
 import { readOptions } from './internal/options.ts';
+import { readLogins, unknownLogin } from './logins.ts';
 import { describeDockerNeed, prepareEntry } from './prepare.ts';
 
 /** Converts an item of the setting `catalog` to the arguments of `catalog add`. */
@@ -66,9 +70,35 @@ export async function previewEntries(
     .map(readCatalogItem)
     .filter(({ entry }) => !isInRepository(entry))
     .map(({ entry, settings }) =>
-      withEntry(entry, context, (found) => prepareEntry(found, destination, { settings })).catch(fallBackTo(undefined)),
+      withEntry(entry, context, (found) =>
+        prepareEntry(found, destination, { settings, generate: () => 'PASSWORD' }),
+      ).catch(fallBackTo(undefined)),
     );
   return (await Promise.all(previews)).flatMap((preview) => preview?.definitions ?? []);
+}
+
+/**
+ * Returns the logins that the entries will have once `items` are added. A new entry gets a stand-in for its random
+ * password, and may get another port. An entry in a git repository isn't fetched, and errors are left to its deployment.
+ */
+export async function predictLogins(
+  context: OperationContext,
+  destination: EntryDestination,
+  items: ClusterConfig['catalog'],
+): Promise<EntryLogins> {
+  const logins = readLogins(destination.apps);
+  // Without addresses, no port is probed.
+  const withoutProbes = { ...destination, addresses: [] };
+  for (const { entry, settings } of items.map(readCatalogItem)) {
+    const name = deriveEntryName(entry, context.cwd);
+    const prepare = (found: CatalogEntry) => prepareEntry(found, withoutProbes, { settings, isConfigured: true });
+    const prepared = isInRepository(entry)
+      ? undefined
+      : await withEntry(entry, context, prepare).catch(fallBackTo(undefined));
+    const apps = prepared ? allApps(prepared.definitions).map(({ id, definition }) => ({ ...definition, id })) : [];
+    logins.set(name, readLogins(apps).get(name) ?? logins.get(name) ?? unknownLogin);
+  }
+  return logins;
 }
 
 /** Describes the first entry that only Docker can run on this machine. Entries in git repositories aren't fetched. */

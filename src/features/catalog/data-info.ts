@@ -11,9 +11,10 @@ import type { CatalogEntry } from './entry.ts';
 import { findBuiltInEntry, isBuiltIn } from './find.ts';
 import { catalogLabels, readEntryOptions } from './installed.ts';
 import { judgeVersion, versionRules } from './internal/data-versions.ts';
-import type { EntryOptions } from './internal/options.ts';
 import { readProgramVersion } from './internal/program-version.ts';
 import { hashSecret } from './internal/secret-hash.ts';
+import { readEntryPassword, toEarlierDefaults } from './password.ts';
+import type { EntryOptions } from './types.ts';
 
 /** These texts may come from somebody else's file, and are shown in messages, so they have no control characters. */
 const text = z.string().check(z.maxLength(255), z.regex(/^\P{Cc}*$/u));
@@ -40,6 +41,8 @@ export const entryDataInfoSchema = z.object({
   options: listOf(z.object({ name: text, initial: text, configured: text })),
   /** Such options that are secret, with a salted hash of the value that the data got. */
   secrets: listOf(z.object({ name: text, hash: text })),
+  /** The password with which clients log in. Only snapshots store it, and those of earlier releases lack it. */
+  password: z.catch(z.optional(z.string().check(z.maxLength(1000))), undefined),
   /** The version that has written the data. */
   dataVersion: z.optional(version),
   /** The version that the app runs, or tries to. */
@@ -65,12 +68,22 @@ export async function readEntryDataInfo(
 ): Promise<EntryDataInfo | undefined> {
   const name = app.labels?.[catalogLabels.entry];
   if (name === undefined) return undefined;
-  const parse = (info: object | undefined) => entryDataInfoSchema.safeParse(info).data;
+  const password = readEntryPassword(app);
+  const parse = (info: object | undefined) => entryDataInfoSchema.safeParse(info && { ...info, password }).data;
   const read = async () => {
     const stored = readDataLabel(app) ?? (await inferDataInfo(app, await findBuiltInEntry(name), environment.runtime));
     return stored && addPresentState(stored, app, environment.env);
   };
   return parse(await read().catch(fallBackTo(undefined))) ?? parse({ entry: name, runtime: environment.runtime });
+}
+
+/** Describes the data of an entry's app from the definition that the trash keeps with it. */
+export function readRemovedDataInfo(definition: AppInfo | undefined, runtime: RuntimeKind): EntryDataInfo | undefined {
+  if (!definition?.labels) return undefined;
+  const [label, password] = [readDataLabel(definition), readEntryPassword(definition)];
+  if (password === undefined) return label;
+  const entry = definition.labels[catalogLabels.entry];
+  return entryDataInfoSchema.safeParse({ entry, runtime, ...label, password }).data;
 }
 
 /** In the label, `dataVersion` is the data's version from before the app's present version was deployed. */
@@ -84,7 +97,13 @@ async function inferDataInfo(
   entry: CatalogEntry | undefined,
   runtime: RuntimeKind,
 ): Promise<EntryDataInfo | undefined> {
-  return entry && describeNewData(entry, runtime, { ...entry.options, ...readEntryOptions(app) });
+  return entry && describeNewData(entry, runtime, { ...toEarlierDefaults(entry.options), ...readEntryOptions(app) });
+}
+
+/** Lists the options that apply only when an entry creates its data. */
+export function listInitialOptions({ data }: CatalogEntry, runtime: RuntimeKind): string[] {
+  const { initialOptions = [] } = data ?? {};
+  return Array.isArray(initialOptions) ? initialOptions : (initialOptions[runtime] ?? []);
 }
 
 /** Describes the data that an entry creates with these options, without its version. */
@@ -93,9 +112,8 @@ export async function describeNewData(
   runtime: RuntimeKind,
   values: EntryOptions,
 ): Promise<EntryDataInfo> {
-  const { initialOptions = [], versions, versionProgram, portable = false, tiedToAddress = false } = entry.data ?? {};
-  const names = Array.isArray(initialOptions) ? initialOptions : (initialOptions[runtime] ?? []);
-  const options = names.map((name) => ({ name, value: String(values[name]) }));
+  const { versions, versionProgram, portable = false, tiedToAddress = false } = entry.data ?? {};
+  const options = listInitialOptions(entry, runtime).map((name) => ({ name, value: String(values[name]) }));
   // A value that the schema would reject is hashed too.
   const isPlain = ({ name, value }: { name: string; value: string }) =>
     !isSecretName(name) && !/key$/i.test(name) && text.safeParse(value).success;

@@ -22,12 +22,14 @@ import type { EntryDestination } from './destination.ts';
 import type { CatalogEntry } from './entry.ts';
 import { findBuiltInEntry } from './find.ts';
 import { catalogLabels, entryNameOf, readEntryOptions } from './installed.ts';
+import { chooseRestoredPassword } from './internal/choose-password.ts';
 import { judgeVersion } from './internal/data-versions.ts';
 import { type AppHistory, fetchFirstOptions } from './internal/first-options.ts';
-import type { EntryOptions } from './internal/options.ts';
 import { readProgramVersion } from './internal/program-version.ts';
-import { matchesHash } from './internal/secret-hash.ts';
+import { hashSecret, matchesHash } from './internal/secret-hash.ts';
+import { adoptPassword, randomPassword, toEarlierDefaults } from './password.ts';
 import type { PreparedEntry } from './prepare.ts';
+import type { EntryOptions } from './types.ts';
 
 /** An entry that is about to be deployed. */
 interface EntryChange extends DataEnvironment {
@@ -49,8 +51,8 @@ export async function labelEntryData(
   prepared: PreparedEntry,
   { containers, env, apps }: EntryDestination,
   marathon: AppHistory,
-): Promise<PreparedEntry & { warnings: string[] }> {
-  if (!entry.data) return { ...prepared, warnings: [] };
+): Promise<PreparedEntry> {
+  if (!entry.data) return prepared;
   const runtime: RuntimeKind = containers ? 'docker' : 'process';
   const change = { entry, id: prepared.id, values: prepared.options, runtime, env, marathon };
   const outcomes = new Map<string, LabelOutcome>();
@@ -64,24 +66,31 @@ export async function labelEntryData(
     return info ? { ...app, labels: { ...app.labels, [catalogLabels.data]: formatLabel(info) } } : app;
   });
   const warnings = new Set([...outcomes.values()].flatMap((outcome) => outcome.warnings));
-  return { ...prepared, definitions, warnings: [...warnings] };
+  return { ...prepared, definitions, warnings: [...prepared.warnings, ...warnings] };
 }
 
 /**
- * Makes an entry's label describe data that is restored into its volume, so that later warnings compare with that data.
- * It changes nothing itself.
+ * Makes an entry's labels describe data that is restored into its volume: the entry adopts that data's password, and later
+ * warnings compare with that data. It changes nothing itself.
  * @returns all labels to give the app, or undefined if they stay; and warnings about passwords that differ
  */
 export async function adoptRestoredData(
-  app: AppInfo,
+  installed: AppInfo,
   saved: EntryDataInfo,
   environment: DataEnvironment,
 ): Promise<{ labels: Record<string, string> | undefined; warnings: string[] }> {
-  const current = await readEntryDataInfo(app, environment);
-  if (!current?.rules || current.entry !== saved.entry) return { labels: undefined, warnings: [] };
+  const current = await readEntryDataInfo(installed, environment);
+  if (current?.entry !== saved.entry) return { labels: undefined, warnings: [] };
+  const password = await chooseRestoredPassword(installed, saved, current);
+  const app = password === undefined ? installed : adoptPassword(installed, password);
+  const adoptedLabels = password === undefined ? undefined : app.labels;
+  if (!current.rules) return { labels: adoptedLabels, warnings: [] };
   const defaults = current.rules.isBuiltIn ? (await findBuiltInEntry(current.entry))?.options : {};
-  const values = { ...defaults, ...readEntryOptions(app) };
-  const restored = { ...keepInitialValues(current, saved), dataVersion: saved.dataVersion };
+  const values = { ...toEarlierDefaults(defaults ?? {}), ...readEntryOptions(app) };
+  // The saved data's own hash takes precedence, but it has none if nothing but its password is known.
+  const adoptedSecrets = password === undefined ? [] : [{ name: 'password', hash: await hashSecret(password) }];
+  const origin = { ...saved, secrets: [...saved.secrets, ...adoptedSecrets] };
+  const restored = { ...keepInitialValues(current, origin), dataVersion: saved.dataVersion };
   const changedSecrets = await listChangedSecrets(restored, values);
   const warnings = changedSecrets.map(
     (name) =>
@@ -92,7 +101,10 @@ export async function adoptRestoredData(
   const isDescribed = stored
     ? formatLabel(stored) === formatLabel(restored)
     : changedSecrets.length + listChangedOptions(restored).length === 0 && saved.dataVersion === current.dataVersion;
-  return { labels: isDescribed ? undefined : { ...app.labels, [catalogLabels.data]: formatLabel(restored) }, warnings };
+  return {
+    labels: isDescribed ? adoptedLabels : { ...app.labels, [catalogLabels.data]: formatLabel(restored) },
+    warnings,
+  };
 }
 
 async function planCreation(
@@ -114,7 +126,7 @@ async function planUpdate(change: EntryChange, definition: WorkloadFields, insta
   const version = await readProgramVersion(definition, desired.rules?.versionProgram, env);
   const changesVersion = version !== present.programVersion;
   const warnings = [
-    ...describeChangedOptions(id, listChangedOptions(stored), await listChangedSecrets(stored, values)),
+    ...describeChangedOptions(id, listChangedOptions(stored), await listChangedSecrets(stored, values), installed),
     ...describeChangedVersion(id, present, version),
   ];
   return { info: changesVersion || !label ? { ...stored, dataVersion: present.dataVersion } : stored, warnings };
@@ -123,7 +135,10 @@ async function planUpdate(change: EntryChange, definition: WorkloadFields, insta
 /** Describes the data of an app without the label, whose options may have changed since its first version. */
 async function inferOrigin({ entry, runtime, marathon }: EntryChange, installed: AppInfo): Promise<EntryDataInfo> {
   const first = await fetchFirstOptions(marathon, installed.id).catch(fallBackTo(undefined));
-  return describeNewData(entry, runtime, { ...entry.options, ...(first ?? readEntryOptions(installed)) });
+  return describeNewData(entry, runtime, {
+    ...toEarlierDefaults(entry.options),
+    ...(first ?? readEntryOptions(installed)),
+  });
 }
 
 /** Returns `info` with the initial values that `origin` knows. */
@@ -149,7 +164,12 @@ async function listChangedSecrets({ secrets }: EntryDataInfo, values: EntryOptio
   return secrets.filter((_, i) => !matches[i]).map(({ name }) => name);
 }
 
-function describeChangedOptions(id: string, options: EntryDataInfo['options'], secrets: readonly string[]): string[] {
+function describeChangedOptions(
+  id: string,
+  options: EntryDataInfo['options'],
+  secrets: readonly string[],
+  { labels }: AppInfo,
+): string[] {
   const origins = [
     ...options.map(({ name, initial }) => `${name} '${initial}'`),
     ...secrets.map((name) => `another ${name}`),
@@ -157,8 +177,10 @@ function describeChangedOptions(id: string, options: EntryDataInfo['options'], s
   if (origins.length === 0) return [];
   const names = [...options.map(({ name }) => name), ...secrets].map((name) => `\`${name}\``).join(' and ');
   const [verb, pronoun] = origins.length > 1 ? ['apply', 'them'] : ['applies', 'it'];
+  const hasOwnPassword = secrets.includes('password') && catalogLabels.dataPassword in labels;
+  const howTo = hasOwnPassword ? ` (\`--set 'password=${randomPassword}'\`)` : '';
   return [
-    `${names} ${verb} only to new data, and the data of ${id} was created with ${origins.join(' and ')}, so its URL may not work. Set ${pronoun} back, or ${describeFreshStart(id)}`,
+    `${names} ${verb} only to new data, and the data of ${id} was created with ${origins.join(' and ')}, so its URL may not work. Set ${pronoun} back${howTo}, or ${describeFreshStart(id)}`,
   ];
 }
 
@@ -180,6 +202,6 @@ function describeFreshStart(id: string): string {
 }
 
 /** The schema puts the fields in one order, so that an unchanged entry keeps its label and its tasks. */
-function formatLabel({ programVersion: _, address: __, ...info }: EntryDataInfo): string {
+function formatLabel({ programVersion: _, address: __, password: ___, ...info }: EntryDataInfo): string {
   return JSON.stringify(entryDataInfoSchema.safeParse(info).data ?? info);
 }

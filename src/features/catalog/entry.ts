@@ -9,8 +9,6 @@ import { describeSchemaIssues, restoreSpelling } from '../../config/file.ts';
 import { readYaml } from '../../config/yaml.ts';
 import { versionRules } from './internal/data-versions.ts';
 
-export type OptionValue = string | number | boolean;
-
 const optionNames = z.array(z.string());
 
 /** What an entry says about the data in its persistent volumes. */

@@ -8,7 +8,7 @@ import type { AppInfo, AppJson } from '#protocols/marathon/types';
 import { DevclusterError, valueOr } from '#support/errors';
 import { isSettled } from '../app-state/counts.ts';
 import { catalogGroup } from '../definitions/own-groups.ts';
-import type { EntryOptions } from './internal/options.ts';
+import type { EntryOptions } from './types.ts';
 
 /** Labels that store an entry's details with its apps, so that no other record is needed. */
 export const catalogLabels = {
@@ -19,6 +19,10 @@ export const catalogLabels = {
   options: 'devcluster.catalog.options',
   /** What the app's data was created with, as the JSON of an `EntryDataInfo`. */
   data: 'devcluster.catalog.data',
+  /** The password that was generated for the data, or adopted with it. */
+  dataPassword: 'devcluster.catalog.data-password',
+  /** The default password of the user's own entry, which the data of earlier releases has. */
+  defaultPassword: 'devcluster.catalog.default-password',
 } as const;
 
 /** An entry of the catalog that was added. */

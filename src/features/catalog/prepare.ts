@@ -1,6 +1,7 @@
 // Turns a catalog entry and the user's options into the Marathon definitions that `catalog add` deploys.
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { isIdInGroup } from '#protocols/marathon/definition/path-id';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
 import { fallBackTo } from '#support/ignored-errors';
@@ -12,12 +13,16 @@ import { allApps, describeImageUses, isPod, mapApps, toDefinitions } from '../de
 import { readDefinitionFiles } from '../definitions/files.ts';
 import { type RenderedDefinitions, renderDefinitions } from '../definitions/render.ts';
 import { renderStrings } from '../definitions/template.ts';
+import { listInitialOptions } from './data-info.ts';
 import type { EntryDestination } from './destination.ts';
 import type { CatalogEntry } from './entry.ts';
 import { isBuiltIn } from './find.ts';
-import { catalogLabels, entryId, findInstalledEntry, hostOf } from './installed.ts';
-import { type EntryOptions, readOptions } from './internal/options.ts';
+import { catalogLabels, entryId, entryNameOf, findInstalledEntry, hostOf } from './installed.ts';
+import { choosePassword } from './internal/choose-password.ts';
+import { readOptions } from './internal/options.ts';
 import { findPrograms } from './internal/programs.ts';
+import { generatePassword, getsRandomPassword, randomPassword, toEarlierDefaults } from './password.ts';
+import type { EntryOptions, OptionValue } from './types.ts';
 
 export interface PreparedEntry {
   /** The id of the app or group that the entry becomes. */
@@ -31,6 +36,7 @@ export interface PreparedEntry {
   mem: number;
   /** Information for the user, a sentence each. */
   notes: string[];
+  warnings: string[];
 }
 
 /** The user's choices for an entry. */
@@ -41,6 +47,10 @@ export interface EntryChoices {
   settings?: readonly string[];
   /** The ports that the user has chosen for other entries, which may not be installed yet. */
   takenPorts?: readonly number[];
+  /** Whether the settings are those of devcluster.yml. */
+  isConfigured?: boolean;
+  /** Returns the password for new data. A preview passes a stand-in. */
+  generate?: () => string;
 }
 
 /**
@@ -51,7 +61,7 @@ export interface EntryChoices {
 export async function prepareEntry(
   entry: CatalogEntry,
   destination: EntryDestination,
-  { name = entry.name, settings = [], takenPorts = [] }: EntryChoices = {},
+  { name = entry.name, settings = [], takenPorts = [], ...choices }: EntryChoices = {},
 ): Promise<PreparedEntry> {
   const id = entryId(name);
   const installedEntry = findInstalledEntry(destination.apps, id);
@@ -66,7 +76,10 @@ export async function prepareEntry(
     );
   const programs = destination.containers ? {} : requirePrograms(entry, destination.env);
   const notes: string[] = [];
-  const userOptions = { ...installedEntry?.options, ...readOptions(entry, settings) };
+  const requested = readOptions(entry, settings);
+  const login = await planPassword(entry, id, destination, { ...choices, requested });
+  const userOptions: Record<string, OptionValue> = { ...installedEntry?.options, ...requested, ...login.options };
+  if (userOptions.password === randomPassword) delete userOptions.password;
   if (!destination.containers && !installedEntry && userOptions.port === undefined)
     Object.assign(
       userOptions,
@@ -77,12 +90,51 @@ export async function prepareEntry(
   // Where a release has changed a built-in entry's image, an existing installation keeps the earlier one.
   const installedApp = destination.apps.find((app) => app.id === id);
   const options = isBuiltIn(entry)
-    ? { ...entry.options, ...keptDefaults(entry.name, installedApp, userOptions) }
-    : entry.options;
+    ? { ...toEarlierDefaults(entry.options), ...keptDefaults(entry.name, installedApp, userOptions) }
+    : toEarlierDefaults(entry.options);
   const rendered = await render({ ...entry, options }, destination, { name, programs, set: userOptions });
-  const definitions = withInstalledId(rendered, id, entry);
+  const labelled = mapApps(rendered, (app) => ({ ...app, labels: { ...app.labels, ...login.labels } }));
+  const definitions = withInstalledId(labelled, id, entry);
   const isNew = installedEntry === undefined;
-  return { id, definitions, options: { ...options, ...userOptions }, isNew, mem: memoryOf(definitions), notes };
+  const { warnings } = login;
+  return {
+    id,
+    definitions,
+    options: { ...options, ...userOptions },
+    isNew,
+    mem: memoryOf(definitions),
+    notes,
+    warnings,
+  };
+}
+
+/** Returns the option and the labels that store the entry's password. */
+async function planPassword(
+  entry: CatalogEntry,
+  id: string,
+  { apps, containers }: EntryDestination,
+  { requested, isConfigured = false, generate = generatePassword }: EntryChoices & { requested: EntryOptions },
+): Promise<{ options: EntryOptions; labels: Record<string, string>; warnings: string[] }> {
+  if (!getsRandomPassword(entry.options)) return { options: {}, labels: {}, warnings: [] };
+  const initialOptions = listInitialOptions(entry, containers ? 'docker' : 'process');
+  const { password, dataPassword, isRequestIgnored } = await choosePassword({
+    installed: apps.find((app) => isIdInGroup(app.id, id)),
+    requested: requested.password?.toString(),
+    isConfigured,
+    appliesAtEachStart: isBuiltIn(entry) && !initialOptions.includes('password'),
+    generate,
+  });
+  const ownDefault = String(entry.options.password);
+  const labels = dataPassword && {
+    [catalogLabels.dataPassword]: dataPassword,
+    ...(ownDefault !== randomPassword && { [catalogLabels.defaultPassword]: ownDefault }),
+  };
+  const warning = adaptCommands`\`password\` applies only to new data, so ${id} keeps the password of its data. To use yours, change it in the server, and run \`devcluster catalog add ${entryNameOf(id)} --set password=…\`.`;
+  return {
+    options: password === undefined ? {} : { password },
+    labels: labels || {},
+    warnings: isRequestIgnored ? [warning] : [],
+  };
 }
 
 /**

@@ -41,6 +41,12 @@ function locateValues(fields: ReturnType<typeof listStrings>, values: readonly s
   });
 }
 
+/** Updates those positions after an edit that has moved the values. */
+export function keepShellPositions<A extends RawDefinition>(before: A, after: A): A {
+  const labelled = labelShellValues(after, readLocatedValues(before, sourceLabels.shell));
+  return labelEnvPlaceholderValues(labelled, readLocatedValues(before, sourceLabels.env));
+}
+
 /** Marathon stores `uris` as `fetch`. */
 const toStoredPath = ({ steps }: { steps: readonly unknown[] }) =>
   steps[0] === 'uris' ? ['fetch', steps[1], 'uri'] : steps;

@@ -73,5 +73,5 @@ export function guessVariableName(placeholder: string): string {
 
 /** Whether devcluster itself fills in a placeholder, as it does with `{{folder}}` and `{{env.HOME}}`. */
 export function isBuiltIn({ name, text }: Pick<Placeholder, 'name' | 'text'>): boolean {
-  return /^\{\{\{? *\w/.test(text) && /^(?:folder|image)$|^(?:git|env|cluster|secret|options)\./.test(name);
+  return /^\{\{\{? *\w/.test(text) && /^(?:folder|image)$|^(?:git|env|cluster|catalog|secret|options)\./.test(name);
 }

@@ -3,6 +3,7 @@ import type { Json } from '#support/values/map-strings';
 import { valueAt } from '#support/values/value-at';
 import type { GitInfo } from '../checkout/git-info.ts';
 import { mentionsFolder, mentionsParentFolder, withoutPathsIn } from '../checkout/named-paths.ts';
+import { markCatalogValues } from './catalog-values.ts';
 import { createLocators } from './check-shape.ts';
 import { allApps, type Definitions, mapApps, toDefinitions } from './definition.ts';
 import { flattenSelection } from './flatten-groups.ts';
@@ -52,8 +53,9 @@ export async function renderDefinitions(file: DefinitionFile, sources: RenderSou
   const { path } = file;
   const folder = resolve(dirname(path));
   // Before rendering, other programs' Go templates are protected from Handlebars, and `{{folder}}` is quoted where a
-  // shell reads it. Secrets become references, unless their plain values are wanted.
-  const template = quoteFolder(escapeGoTemplates(file.document), folder);
+  // shell reads it. Secrets become references, unless their plain values are wanted. The catalog's values are filled in
+  // when the definitions are planned.
+  const template = quoteFolder(escapeGoTemplates(markCatalogValues(file.document)), folder);
   const { document, secretLocations } = sources.plainSecret
     ? { document: bracketSecrets(template), secretLocations: new Map<string, string>() }
     : referenceSecrets(template, path);

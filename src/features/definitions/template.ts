@@ -123,6 +123,8 @@ function hintFor(
   values: Readonly<Record<string, unknown>>,
   suggestedNames: readonly string[],
 ): string {
+  if (/\{\{\W*catalog\b/.test(text))
+    return 'Values may have {{catalog.NAME.url}} and {{catalog.NAME.password}}, where NAME is that of an entry.';
   const expressions = [...text.matchAll(expression)].map(([whole]) => whole);
   const faultyExpression = expressions.find((each) =>
     missingName ? each.includes(missingName) : isObject(values[each.slice(2, -2).trim()]),

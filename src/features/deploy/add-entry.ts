@@ -4,6 +4,8 @@
  * This file isn't in `catalog`, because it needs `snapshots`, which itself imports `catalog`.
  */
 
+import { isIdInGroup } from '#protocols/marathon/definition/path-id';
+import type { AppInfo } from '#protocols/marathon/types';
 import { createScope, type Scope } from '#support/async/scope';
 import { adaptCommands, verbatim } from '#support/command-lines';
 import { amendError, DevclusterError } from '#support/errors';
@@ -15,9 +17,11 @@ import { describeEntryDestination } from '../catalog/destination.ts';
 import { isBuiltIn, withEntry } from '../catalog/find.ts';
 import { findInstalledEntry } from '../catalog/installed.ts';
 import { type EntryChoices, type PreparedEntry, prepareEntry } from '../catalog/prepare.ts';
+import { recordPasswords } from '../catalog/recorded-passwords.ts';
 import { recordStartSizes } from '../catalog/start-output.ts';
 import { type EntryUpgrade, planEntryUpgrade, type UpgradeCircumstances } from '../catalog/upgrade.ts';
 import type { OperationContext } from '../context.ts';
+import { allApps } from '../definitions/definition.ts';
 import { findUpstreamMarathon } from '../diagnosis/marathon-limits.ts';
 import { assertNoStrictViolations } from '../loading/strict.ts';
 import { checkSecrets } from '../preflight/check-secrets.ts';
@@ -37,7 +41,15 @@ import { noteEarlierData } from '../trash/notices.ts';
 /** The default timeout for an entry, whose image may have to be pulled first; the help of `catalog` states it. */
 export const entryTimeoutSeconds = 600;
 
-type PlannedEntry = PreparedEntry & EntryUpgrade;
+interface PlannedEntry extends PreparedEntry, EntryUpgrade {
+  /** What was installed when the entry was prepared, as `identifyInstalled` returns it. */
+  basis: string;
+}
+
+/** Identifies an installed entry's options, password and data, from which its next definitions follow. */
+function identifyInstalled(apps: readonly AppInfo[], id: string): string {
+  return JSON.stringify(apps.filter((app) => isIdInGroup(app.id, id)).map(({ labels }) => labels));
+}
 
 function classifyMarathon({ cluster }: Destination): UpgradeCircumstances['marathon'] {
   if (!cluster) return 'target';
@@ -79,7 +91,7 @@ async function findEntry(
   await assertMarathonCanLaunch(destination, [prepared.definitions]);
   await checkSecrets(context, destination, [prepared.definitions]);
   for (const warning of prepared.warnings) context.progress.warn(warning);
-  return prepared;
+  return { ...prepared, basis: identifyInstalled(apps, prepared.id) };
 }
 
 /** Deploys an entry and waits until it is healthy. A new entry that can't run is removed again. */
@@ -164,14 +176,16 @@ export async function addEntry(
     if (destination.cluster) await finishCommandThatStopped(context, destination.cluster, id);
     const lock = { ...options, id, command: verbatim('devcluster catalog add') };
     return await withAppLock(context, destination, lock, async () => {
-      // While this command waited for the lock, another may have added or removed the entry, so it is prepared again
-      // then.
-      const isInstalled = findInstalledEntry(await destination.marathon.apps(), id) !== undefined;
+      // While this command waited for the lock, another may have added, removed or restored the entry, which then has
+      // another password. So it is prepared again after any change.
+      const apps = await destination.marathon.apps();
+      const isInstalled = findInstalledEntry(apps, id) !== undefined;
       if (!isInstalled && !isNew)
         context.progress.note(`${id} was removed meanwhile, so it begins anew, without earlier data`);
-      const hasChangedMeanwhile = isInstalled === isNew;
+      const hasChangedMeanwhile = identifyInstalled(apps, id) !== preparedEntry.basis;
       const entry = hasChangedMeanwhile ? await find() : preparedEntry;
       for (const note of entry.notes) context.progress.note(note);
+      if (destination.cluster) await recordPasswords(context.env, destination.name, allApps(entry.definitions));
       const deployed = await stopAndDeployEntry(context, destination, entry, options);
       if (entry.isNew) await recordStartSizes(context.env, destination, id).catch(fallBackTo(undefined));
       return { id, deployed };

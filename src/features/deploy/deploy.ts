@@ -63,9 +63,10 @@ export async function planDefinitions(
 async function planLoaded(
   steps: typeof import('./internal/planning.ts'),
   planRun: PlanRun,
-  loaded: DesiredFiles,
+  unfilled: DesiredFiles,
 ): Promise<PlannedDeployment> {
-  const run = steps.withOneReading(planRun);
+  const run = await steps.withLogins(steps.withOneReading(planRun));
+  const loaded = await steps.fillInCatalog(run, unfilled);
   const found = await steps.validateWithPreflight(run, loaded);
   await steps.warnOfProjectMistakes(run, loaded);
   const planned = await steps.planActions(run, loaded);

@@ -2,7 +2,10 @@ import type { AppJson } from '#protocols/marathon/types';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
 import type { MarathonClient } from '../../clients/marathon.ts';
+import { refillLogins } from '../catalog/logins.ts';
+import { keepDataPassword } from '../catalog/password.ts';
 import type { OperationContext } from '../context.ts';
+import type { EntryLogins } from '../definitions/catalog-values.ts';
 import { readInstanceCount } from '../definitions/definition.ts';
 import { readLiveVersion } from '../definitions/live-fields.ts';
 import { toAppDefinition } from '../definitions/responses.ts';
@@ -29,6 +32,7 @@ export async function planRollback(
   to: string | undefined,
   aliases: readonly CommitAlias[] = [],
   stopVersions: readonly string[] = [],
+  logins: EntryLogins = new Map(),
 ): Promise<Deployment & { current: AppJson; restored: AppJson }> {
   const current = await readApp(marathon, id);
   const { restored, skipped, alias, ambiguity } = await (to === undefined
@@ -47,7 +51,9 @@ export async function planRollback(
     );
   const stored = await marathon.version(id, version);
   const scaled = to === undefined ? scaleTo(stored, instances) : stored;
-  const desired = await replaceOutdatedRole(marathon, scaled, current);
+  // The data isn't rolled back, so neither is its password.
+  const withPasswords = refillLogins(keepDataPassword(scaled, current), logins);
+  const desired = await replaceOutdatedRole(marathon, withPasswords, current);
   const live = readLiveVersion(desired);
   if (live)
     progress.warn(
@@ -76,7 +82,7 @@ export async function planRollback(
       adaptCommands`nothing is rolled back: ${id} already has the definition and code of ${version}. \`devcluster history ${id}\` lists other versions for --to.`,
     );
   if (plan.kind === 'relabelled') return put(plan.definition);
-  // Marathon restores a version itself, unless its role, its source labels or its instances have to be rewritten.
+  // Marathon restores a version itself, unless its role, a password, its source labels or its instances have to be rewritten.
   if (desired !== scaled) return put(toAppDefinition(desired));
   if (scaled.instances !== stored.instances)
     return {

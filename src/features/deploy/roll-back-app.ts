@@ -1,3 +1,4 @@
+import { readLogins } from '../catalog/logins.ts';
 import type { OperationContext } from '../context.ts';
 import { warnThatSchemaStays } from '../jobs/prepare-record.ts';
 import { warnOfStallingEdit } from '../preflight/stalling-edits.ts';
@@ -22,7 +23,16 @@ export async function rollBackApp<T>(
   const aliases = await readAliases(context, destination);
   const stopVersions = openStopRecords(context, destination).read(id).versions;
   const { marathon } = destination;
-  const deployment = await planRollback(context, withSeenFailures(destination), id, to, aliases[id], stopVersions);
+  const logins = readLogins(await marathon.apps());
+  const deployment = await planRollback(
+    context,
+    withSeenFailures(destination),
+    id,
+    to,
+    aliases[id],
+    stopVersions,
+    logins,
+  );
   // A rollback that only scales keeps the labels, so its new tasks are recorded as those of `scale` are.
   const { current, restored } = deployment;
   if (differInScaleOnly(current, restored))

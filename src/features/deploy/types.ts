@@ -2,6 +2,7 @@
 import type { Preparation } from '../../config/types.ts';
 import type { BuiltImage, ImageOptions } from '../builds/images.ts';
 import type { OperationContext } from '../context.ts';
+import type { EntryLogins } from '../definitions/catalog-values.ts';
 import type { Definitions } from '../definitions/definition.ts';
 import type { Batch } from '../definitions/deployment-order.ts';
 import type { LocalSettings } from '../definitions/local-settings.ts';
@@ -101,6 +102,8 @@ export interface PlanOptions extends Pick<ReadOptions, 'paths' | 'forbiddenVaria
   force?: boolean;
   /** Whether the definitions are the `apps` of the cluster's configuration, whose catalog entries are added with them. */
   isConfigured?: boolean;
+  /** The logins of the catalog's entries, if those are added before the deployment. By default, the present ones count. */
+  logins?: EntryLogins | undefined;
   /** Whether an app may refer to a secret that doesn't exist, since it is meant to fail. */
   mayLackSecrets?: boolean | undefined;
   /** Whether the deployment will be waited for. Otherwise upstream agents delete the data of removed apps. */

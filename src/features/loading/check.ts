@@ -5,6 +5,7 @@ import { fallBackTo } from '#support/ignored-errors';
 import { maskSecrets } from '#support/secrets/mask';
 import { fetchDeployedDefinitions } from '../../clients/workloads.ts';
 import type { OperationContext } from '../context.ts';
+import type { EntryLogins } from '../definitions/catalog-values.ts';
 import { allApps, type Definitions } from '../definitions/definition.ts';
 import type { RenderedDefinitions } from '../definitions/render.ts';
 import { validateDefinitions } from '../definitions/validate.ts';
@@ -14,6 +15,7 @@ import type { AppWarning } from '../preflight/types.ts';
 import { assertAgentsSupport } from '../preflight/upstream-agents.ts';
 import { describeUpstreamIssues } from '../preflight/upstream-issues.ts';
 import { assertMarathonCanLaunch } from '../preflight/upstream-marathon.ts';
+import { assertPasswordsMatch } from '../preflight/wrong-passwords.ts';
 import type { Destination } from '../targets/destination.ts';
 import { describeLocalDifferences } from './internal/local-differences.ts';
 import { describeUnknownFields } from './internal/unknown-fields.ts';
@@ -25,6 +27,8 @@ import { assertNoStrictViolations } from './strict.ts';
 
 interface CheckOptions {
   force?: boolean;
+  /** The logins that the catalog's entries will have when the definitions are deployed. */
+  logins?: EntryLogins | undefined;
   mayLackSecrets?: boolean | undefined;
   /** All of the project's files, if the command has read them. */
   project?: readonly Definitions[] | undefined;
@@ -34,7 +38,7 @@ interface CheckOptions {
  * Rejects definitions that can't run at the destination, before any is deployed.
  * @returns what will differ there, for `warnOfProblems`
  * @throws DevclusterError usage / MARATHON_INVALID, UNSUPPORTED_BY_AGENTS, UNSUPPORTED_BY_MARATHON, SECRET_MISSING,
- *   SECRET_NOT_TEXT, STRICT_VIOLATION; missing / NO_SECRETS_THERE
+ *   SECRET_NOT_TEXT, STRICT_VIOLATION, WRONG_CATALOG_PASSWORD; missing / NO_SECRETS_THERE
  */
 export async function checkDefinitions(
   context: OperationContext,
@@ -70,12 +74,13 @@ export async function assertDeployable(
   context: OperationContext,
   destination: Destination,
   definitions: readonly RenderedDefinitions[],
-  { force = false, mayLackSecrets }: CheckOptions = {},
+  { force = false, mayLackSecrets, logins = new Map() }: CheckOptions = {},
 ): Promise<void> {
   await validateDefinitions(destination.marathon, definitions, { force });
   if (destination.cluster) assertAgentsSupport(destination.cluster.plan, definitions);
   await assertMarathonCanLaunch(destination, definitions);
   await assertNoStrictViolations(destination, definitions);
+  assertPasswordsMatch(definitions, logins, destination.cluster?.record.config.network);
   if (!mayLackSecrets) await checkSecrets(context, destination, definitions);
 }
 

@@ -4,6 +4,7 @@ import { valueOr } from '#support/errors';
 import type { Json } from '#support/values/map-strings';
 import { markBuilds } from '../builds/configured-builds.ts';
 import type { OperationContext } from '../context.ts';
+import { markCatalogValues } from '../definitions/catalog-values.ts';
 import { projectNames, readDefinitionFiles } from '../definitions/files.ts';
 import type { LocalSettings } from '../definitions/local-settings.ts';
 import type { DefinitionFile } from '../definitions/parse.ts';
@@ -79,7 +80,7 @@ export async function patchFiles(
 
 /**
  * Does the same for a program's objects. These aren't templates, so only the patches' values are filled in, and only
- * with the placeholders `cluster`, `env` and `folder`.
+ * with the placeholders `catalog`, `cluster`, `env` and `folder`.
  */
 export function patchObjects(
   { env, cwd }: Pick<OperationContext, 'env' | 'cwd'>,
@@ -88,7 +89,7 @@ export function patchObjects(
   { cluster, ...options }: PatchOptions & { cluster: ClusterValues },
 ): Json {
   const renderValue = (value: Json) =>
-    renderStrings(escapeGoTemplates(value), { cluster, env, folder: cwd }, 'A patch');
+    renderStrings(escapeGoTemplates(markCatalogValues(value)), { cluster, env, folder: cwd }, 'A patch');
   return patchDocument(markBuilds(document, build, options), patches, { ...options, renderValue });
 }
 

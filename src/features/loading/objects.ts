@@ -1,4 +1,5 @@
 import type { Json } from '#support/values/map-strings';
+import { markCatalogValues } from '../definitions/catalog-values.ts';
 import { checkShape } from '../definitions/check-shape.ts';
 import { allApps, assertNoImages, type Definitions } from '../definitions/definition.ts';
 import type { RenderedDefinitions } from '../definitions/render.ts';
@@ -6,7 +7,8 @@ import { usedSecrets } from '../definitions/secret-references.ts';
 import { findInvisibleCharacters } from './internal/invisible-characters.ts';
 
 /**
- * Like `loadDefinitions`, for objects that a program passes. They aren't templates: `{{…}}` in them stays text.
+ * Like `loadDefinitions`, for objects that a program passes. They aren't templates: `{{…}}` in them stays text,
+ * except for the catalog's values.
  * @param prepare changes the objects before they are checked, as patches do
  * @throws DevclusterError usage / NOT_A_DEFINITION, MARATHON_INVALID; missing / NO_CONTAINERS
  */
@@ -18,7 +20,7 @@ export function loadDefinitionObjects(
 ): RenderedDefinitions {
   // What is checked must be what Marathon gets: without undefined members, and with a URL or a date as text.
   const [document] = JSON.parse(JSON.stringify([objects])) as [Json];
-  const definitions = checkShape({ path: 'definition', document: prepare(document) });
+  const definitions = checkShape({ path: 'definition', document: prepare(markCatalogValues(document)) });
   for (const sentence of [...findInvisibleCharacters(definitions), ...describeSecretPlaceholders(definitions)])
     warn(sentence);
   if (!containers) assertNoImages([definitions]);

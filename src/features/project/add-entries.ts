@@ -36,7 +36,12 @@ export async function addEntries(
       await turn;
       if (isParallel) hasPort.resolve();
     };
-    const add = () => addOne(context, destination, entry, { ...entryOptions, wish: { settings, takenPorts }, confirm });
+    const add = () =>
+      addOne(context, destination, entry, {
+        ...entryOptions,
+        wish: { settings, takenPorts, isConfigured: true },
+        confirm,
+      });
     const addition = isParallel && !isPreparedInTurn(entry, circumstances) ? add() : turn.then(add);
     additions.push(addition);
     earlierEntries = Promise.race([hasPort.promise, addition]);

@@ -8,8 +8,11 @@ import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
 import { fallBackTo } from '#support/ignored-errors';
 import { runStep } from '#support/steps/run-steps';
+import { sameJson } from '#support/values/same-json';
 import { listAgents } from '../../cluster/data/agents/choose.ts';
 import { isStillStopped, type Journal } from '../../cluster/state/snapshot-journal.ts';
+import { isPod, withInstances } from '../definitions/definition.ts';
+import type { WorkloadDefinition } from '../definitions/shape.ts';
 import { recordBaselines } from '../outdated/find.ts';
 import { type ChangeRequest, emptyChange } from '../rollout/change.ts';
 import { runDeployment } from '../rollout/run-deployment.ts';
@@ -59,7 +62,7 @@ export async function stopApps(session: Session, journal: Journal, apps: readonl
   session.journal.write({ ...journal, apps: journalApps });
   const running = current.filter(({ instances }) => instances > 0);
   const stop = async () => {
-    const deployments = await settleAll(running.map((app) => submitScaling(session, asInterim(planScaling(app, 0)))));
+    const deployments = await settleAll(running.map((app) => submitChange(session, asInterim(planScaling(app, 0)))));
     await waitUntilStopped(session, apps, deployments);
   };
   const title = running.length > 0 ? `stop ${listIds(running).join(', ')}` : undefined;
@@ -133,7 +136,7 @@ async function pollUntilNone(
  * Ctrl-C doesn't end the request, since the step that undoes it must see its effect.
  * @returns the deployment's id
  */
-async function submitScaling(session: Session, change: ChangeRequest): Promise<string> {
+export async function submitChange(session: Session, change: ChangeRequest): Promise<string> {
   // A start after Ctrl-C has to outlast the stop that it cancels.
   const submit = (deadline: number) =>
     submitWhenUnlocked(session.destination, change, session.options.force, {
@@ -159,12 +162,29 @@ export async function findStoppedApps(session: Session, { apps, swap }: Journal)
     .map(({ id, instances }) => ({ app: current.get(id)!, instances, labels: swap?.labels[id] }));
 }
 
-/** Scales the apps back, without waiting for their tasks. @returns the ids of those that get instances */
-export async function startApps(session: Session, stopped: readonly StoppedApp[]): Promise<string[]> {
-  const planStart = ({ app, instances, labels }: StoppedApp): ChangeRequest =>
-    labels ? { kind: 'patchApp', id: app.id, fields: { instances, labels } } : planScaling(app, instances);
-  const changing = stopped.filter(({ instances, labels }) => instances > 0 || labels);
-  await settleAll(changing.map((each) => submitScaling(session, planStart(each))));
+/** Returns the change that scales an app or pod, and gives it the fields in which `desired` differs. */
+export function planEdit(app: ScalableApp, desired: WorkloadDefinition, instances: number): ChangeRequest {
+  const present: Readonly<Record<string, unknown>> = app.definition;
+  const changed = Object.entries(desired).filter(([field, value]) => !sameJson(value, present[field]));
+  if (changed.length === 0) return planScaling(app, instances);
+  if (isPod(desired)) return { kind: 'putPod', pod: withInstances(desired, instances) };
+  return { kind: 'patchApp', id: app.id, fields: { ...Object.fromEntries(changed), instances } };
+}
+
+/**
+ * Scales the apps back, without waiting for their tasks.
+ * @param definitions the definitions with which they start, by id, if a restore changes those
+ * @returns the ids of the apps that get instances
+ */
+export async function startApps(
+  session: Session,
+  stopped: readonly StoppedApp[],
+  definitions?: ReadonlyMap<string, WorkloadDefinition>,
+): Promise<string[]> {
+  const changes = stopped.map(({ app, instances }) =>
+    planEdit(app, definitions?.get(app.id) ?? app.definition, instances),
+  );
+  await settleAll(changes.filter((change) => change !== emptyChange).map((change) => submitChange(session, change)));
   return stopped.flatMap(({ app, instances }) => (instances > 0 ? app.id : []));
 }
 

@@ -6,7 +6,12 @@
 
 import { adaptCommands } from '#support/command-lines';
 import { messageOf, valueOr, withOutcome } from '#support/errors';
-import { type Journal, nameCommand, removePartialSnapshot } from '../../cluster/state/snapshot-journal.ts';
+import {
+  type Journal,
+  type JournalSwap,
+  nameCommand,
+  removePartialSnapshot,
+} from '../../cluster/state/snapshot-journal.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import { awaitOnInterrupt } from '../context.ts';
 import { withAppLock } from '../targets/app-lock.ts';
@@ -14,8 +19,9 @@ import type { StoppingApp } from '../volumes/grace-periods.ts';
 import { discardOnStagingNodes, swapEntries, swapVolumes } from './internal/swap.ts';
 import { restoreCommand } from './restore-command.ts';
 import { type Session, withoutInterrupts } from './session.ts';
-import { findStoppedApps, startApps, stopApps, waitUntilRunning } from './stop-and-start-apps.ts';
+import { findStoppedApps, type StoppedApp, startApps, stopApps, waitUntilRunning } from './stop-and-start-apps.ts';
 import { describeRestored, listRestoredApps, listUndoLines } from './undo.ts';
+import { startWithLogins, waitForUpdatedApps } from './update-logins.ts';
 
 export interface Finished {
   journal: Journal;
@@ -23,6 +29,8 @@ export interface Finished {
   apps: string[];
   /** Those of them that are starting. */
   started: string[];
+  /** The other apps, which restart with the password that an entry has adopted. */
+  updated: string[];
 }
 
 /** Stops the apps, and returns the journal with them. A caller that holds an app's lock itself names that app here. */
@@ -117,6 +125,7 @@ export async function finishEarlierCommand(session: Session): Promise<Finished |
     context.signal.throwIfAborted();
     context.progress.warn(messageOf(error));
   });
+  await waitForUpdatedApps(session, finished.updated);
   return finished;
 }
 
@@ -128,9 +137,21 @@ async function finishJournal(session: Session, journal: Journal): Promise<Finish
   const stoppedForSwap = journal.swap && (await swapIn(session, journal, journal.swap));
   const uncleanNodes = await discardOnStagingNodes(session, journal);
   const stopped = stoppedForSwap ?? (await findStoppedApps(session, journal));
-  const started = await startApps(session, stopped);
+  const restarts = journal.swap
+    ? await startWithLogins(session, stopped, selectRestoredLabels(session, journal.swap, stopped))
+    : { started: await startApps(session, stopped), updated: [] };
   closeJournal(session, uncleanNodes);
-  return { journal, apps: stopped.map(({ app }) => app.id), started };
+  return { journal, apps: stopped.map(({ app }) => app.id), ...restarts };
+}
+
+/** An app that somebody has changed meanwhile only has the restored data if the trash had already given it up. */
+function selectRestoredLabels(
+  session: Session,
+  swap: JournalSwap,
+  stopped: readonly StoppedApp[],
+): JournalSwap['labels'] {
+  if (session.swappedJournal.read()?.swap?.replacedAt === swap.replacedAt) return swap.labels;
+  return Object.fromEntries(stopped.map(({ app, labels }) => [app.id, labels]));
 }
 
 /** Staged data is as large as the snapshot, so the journal remembers the nodes that couldn't delete theirs. */

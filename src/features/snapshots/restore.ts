@@ -12,9 +12,11 @@ import type { Session } from '../recovery/session.ts';
 import { throwChangedError, waitUntilRunning } from '../recovery/stop-and-start-apps.ts';
 import { type Finished, finishEarlierCommand, withStoppedWriters } from '../recovery/stopped-writers.ts';
 import { describeRestored, listRestoredApps, type RestoredApp } from '../recovery/undo.ts';
+import { type Restarts, waitForUpdatedApps } from '../recovery/update-logins.ts';
 import { listRemovals } from '../trash/content.ts';
 import { describeEvictions } from '../trash/evictions.ts';
 import { hasData } from '../trash/removals.ts';
+import { omitUnsafePasswords } from './internal/catalog-entries.ts';
 import { type SnapshotReader, withSnapshotFile } from './internal/file.ts';
 import { type AppSelector, planSnapshotRestore, type SnapshotRestorePlan } from './internal/restore-plan.ts';
 import { assertSnapshotFits, type Source, unpackSnapshot } from './internal/unpack.ts';
@@ -36,11 +38,12 @@ export interface RestoredSnapshot extends Pick<SnapshotRestorePlan, 'notDeployed
 
 /** Restores a snapshot, and waits until its apps are healthy. The caller holds the cluster's lock. */
 export async function restoreSnapshotAndWait(session: Session, request: RestoreRequest): Promise<RestoredSnapshot> {
-  const { restored, started } = await restoreSnapshot(session, request);
+  const { restored, started, updated } = await restoreSnapshot(session, request);
   if (restored.apps.length > 0) await warnOfDueJobs(session.context, session.destination);
   await waitUntilRunning(session, started).catch((error: unknown) => {
     throw withOutcome(error, describeRestored(restored.apps));
   });
+  await waitForUpdatedApps(session, updated);
   return restored;
 }
 
@@ -52,11 +55,15 @@ export async function restoreSnapshotAndWait(session: Session, request: RestoreR
 export async function restoreSnapshot(
   session: Session,
   { path, isTrusted, select }: RestoreRequest,
-): Promise<{ restored: RestoredSnapshot; started: string[] }> {
+): Promise<{ restored: RestoredSnapshot } & Restarts> {
   const earlier = await finishEarlierCommand(session);
   warnOfMissedVolumes(session.context.progress, session.destination.cluster.record);
   return withSnapshotFile(path, async (reader) => {
-    const plan = await planSnapshotRestore(session, reader, select);
+    const plan = await planSnapshotRestore(
+      session,
+      isTrusted ? reader.manifest : omitUnsafePasswords(reader.manifest),
+      select,
+    );
     // A test's reset selects apps. It replaces data all the time, so it doesn't warn of evictions.
     const trashBefore = select ? [] : await fetchTrashes(session);
     const { finished, omitted } = hasRestored(earlier, reader, plan)
@@ -65,7 +72,11 @@ export async function restoreSnapshot(
     for (const { id } of plan.apps) if (!finished.apps.includes(id)) throwChangedError(id);
     const apps = await findFormerData(session, finished, trashBefore);
     const { notDeployed, notInSnapshot, uncovered } = plan;
-    return { restored: { apps, notDeployed, notInSnapshot, uncovered, omitted }, started: finished.started };
+    return {
+      restored: { apps, notDeployed, notInSnapshot, uncovered, omitted },
+      started: finished.started,
+      updated: finished.updated,
+    };
   });
 }
 
@@ -76,7 +87,7 @@ async function replaceData(
 ): Promise<{ finished: Finished; omitted: number }> {
   const stagingNodes = [...new Set(plan.replacements.map(({ node }) => node))];
   const first: Journal = { command: 'restore', apps: [], stagingNodes };
-  if (plan.apps.length === 0) return { finished: { journal: first, apps: [], started: [] }, omitted: 0 };
+  if (plan.apps.length === 0) return { finished: { journal: first, apps: [], started: [], updated: [] }, omitted: 0 };
   assertSnapshotFits(plan, source.reader);
   const { result: omitted, finished } = await withStoppedWriters(session, first, plan.apps, async (stopWriters) => {
     const omitted = await unpackSnapshot(session, plan, source);

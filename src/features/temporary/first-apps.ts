@@ -6,6 +6,7 @@ import { statePaths } from '../../runtime/paths.ts';
 import { runRepositoryCommand } from '../checkout/repository-command.ts';
 import type { OperationContext } from '../context.ts';
 import type { Definitions } from '../definitions/definition.ts';
+import type { PlannedDeployment } from '../deploy/types.ts';
 import { clusterValuesOf } from '../loading/cluster-values.ts';
 import { listChangedIds } from '../loading/problems.ts';
 import type { SelectionRequest } from '../loading/selection.ts';
@@ -49,21 +50,25 @@ export async function deployFirstApps(
   const record = context.testFiles && openDeployedInputs(context, plan.name);
   const deployedInputs = await record?.read();
   const planned = await planProject(context, destination, project, desired, { deployedInputs, isForTests: true });
-  const steps = planned.batches.flatMap((batch) => batch.steps);
-  // An app that stays deleted has no step, and keeps its inputs.
-  const createdIds = planned.changes.filter(({ change }) => change === 'create').map(({ id }) => id);
-  const deleted = [...(deployedInputs ?? [])].filter(([id]) => createdIds.includes(id));
-  const inputs = new Map([...deleted, ...steps.flatMap(({ id, inputs }) => (inputs ? [[id, inputs] as const] : []))]);
-  const changedIds = listChangedIds(steps);
-  // If the deployment fails, the apps that it changes are compared with what runs, even after their edits are undone.
-  await record?.write([...inputs].filter(([id]) => !changedIds.includes(id)));
-  await deployProject(context, destination, project, planned, {
+  let inputs = new Map<string, string>();
+  const recordInputs = async ({ batches, changes }: PlannedDeployment) => {
+    const steps = batches.flatMap((batch) => batch.steps);
+    // An app that stays deleted has no step, and keeps its inputs.
+    const createdIds = changes.filter(({ change }) => change === 'create').map(({ id }) => id);
+    const deleted = [...(deployedInputs ?? [])].filter(([id]) => createdIds.includes(id));
+    inputs = new Map([...deleted, ...steps.flatMap(({ id, inputs }) => (inputs ? [[id, inputs] as const] : []))]);
+    const changedIds = listChangedIds(steps);
+    // If the deployment fails, the apps that it changes are compared with what runs, even after their edits are undone.
+    await record?.write([...inputs].filter(([id]) => !changedIds.includes(id)));
+  };
+  const options = {
     ...configuredTimeout(config),
     ...testDeployOptions,
     force: record !== undefined,
     isFromObjects: apps.every((app) => typeof app !== 'string'),
     isClusterRemoved: !shouldKeepFailedCluster(context.env),
-  });
+  };
+  await deployProject(context, destination, project, planned, options, recordInputs);
   await record?.write([...inputs]);
 }
 

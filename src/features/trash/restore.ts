@@ -16,7 +16,7 @@ import { publishIgnoredError } from '#support/ignored-errors';
 import { runStep } from '#support/steps/run-steps';
 import { copyEntry, putEntry, readTrashes, removeEntry } from '../../cluster/data/trash.ts';
 import type { Journal, JournalRemoval, JournalVolume } from '../../cluster/state/snapshot-journal.ts';
-import { readDataLabel } from '../catalog/data-info.ts';
+import { readRemovedDataInfo } from '../catalog/data-info.ts';
 import { adoptRestoredData } from '../catalog/data-label.ts';
 import type { OperationContext } from '../context.ts';
 import { isPod } from '../definitions/definition.ts';
@@ -27,6 +27,7 @@ import { createSession, type Session, type SessionOptions, withLockedSession } f
 import { throwChangedError, waitUntilRunning } from '../recovery/stop-and-start-apps.ts';
 import { finishEarlierCommand, type StopWriters, withStoppedWriters } from '../recovery/stopped-writers.ts';
 import { describeRestored } from '../recovery/undo.ts';
+import { waitForUpdatedApps } from '../recovery/update-logins.ts';
 import { withAppLock } from '../targets/app-lock.ts';
 import type { ClusterDestination } from '../targets/destination.ts';
 import { createNodesDownError, findNode, type VolumeHolder } from '../volumes/nodes.ts';
@@ -71,18 +72,20 @@ export async function restoreRemoval(
   options: SessionOptions,
 ): Promise<JournalRemoval> {
   const command = verbatim('devcluster trash restore');
-  const restored = await withLockedSession(context, destination, { command, options }, async (session) => {
+  const { restored, updated } = await withLockedSession(context, destination, { command, options }, async (session) => {
     await finishEarlierCommand(session);
     return withAppLock(context, destination, { ...options, id: choice.target, command }, async () => {
       const trash = await readSettledTrash(session, choice);
       const repeated = findRepeatedRestore(session.swappedJournal.read(), trash, choice);
-      if (repeated) return repeated;
+      if (repeated) return { restored: repeated, updated: [] };
       const removal = findRemoval(trash.removals, choice);
       if (!removal) throw createNotInTrashError(trash, choice);
       return replaceData({ ...session, trash, removal, target: choice.target });
     });
   });
-  await awaitApp(createSession(context, destination, options), restored);
+  const session = createSession(context, destination, options);
+  await awaitApp(session, restored);
+  await waitForUpdatedApps(session, updated);
   return restored;
 }
 
@@ -114,7 +117,7 @@ async function awaitApp(session: Session, { id, target }: JournalRemoval): Promi
   }
 }
 
-async function replaceData(run: RestoreRun): Promise<JournalRemoval> {
+async function replaceData(run: RestoreRun): Promise<{ restored: JournalRemoval; updated: string[] }> {
   const { removal, target } = run;
   const restored = await prepareRestore(run);
   const first: Journal = { command: 'restore', apps: [], removal: restored };
@@ -127,7 +130,7 @@ async function replaceData(run: RestoreRun): Promise<JournalRemoval> {
     }),
   ).finally(() => warnOfEvictions(run).catch(publishIgnoredError));
   if (!finished.apps.includes(target)) throwChangedError(target);
-  return restored;
+  return { restored, updated: finished.updated };
 }
 
 async function warnOfEvictions({ context, destination: { cluster }, trash, removal }: RestoreRun): Promise<void> {
@@ -247,12 +250,12 @@ async function moveEntries(
     progress.warn(`the data of ${target} has moved to ${nodeNames}, so its address changes; ${addressHint}`);
 }
 
-/** A catalog entry has a label that describes its data, so it takes over that of the restored data. */
+/** A catalog entry has labels with its data's description and password, so it takes over those of the restored data. */
 async function findRestoredLabels({ context, destination, removal, target }: RestoreRun) {
   const [definition] = removal.entries.flatMap((entry) => (entry.definition as AppInfo | undefined) ?? []);
-  const saved = definition?.labels && readDataLabel(definition);
-  if (!saved) return undefined;
   const environment = { runtime: destination.cluster.plan.runtime, env: context.env };
+  const saved = readRemovedDataInfo(definition, environment.runtime);
+  if (!saved) return undefined;
   const { labels, warnings } = await adoptRestoredData(await destination.marathon.app(target), saved, environment);
   for (const warning of warnings) context.progress.warn(warning);
   return labels;

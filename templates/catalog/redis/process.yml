@@ -1,7 +1,9 @@
 id: redis
-cmd: >-
-  exec '{{programs.redis-server}}' --bind "$HOST" --port {{options.port}} --requirepass "$PASSWORD"
-  --dir data --appendonly yes{{#unless options.password}} --protected-mode no{{/unless}}
+# The password goes through stdin, since every user of the machine can read a program's arguments.
+cmd: |
+  exec '{{programs.redis-server}}' - --bind "$HOST" --port {{options.port}} --dir data --appendonly yes{{#unless options.password}} --protected-mode no{{/unless}} <<END
+  requirepass "$(printf %s "$PASSWORD" | sed 's/[\\"]/\\&/g')"
+  END
 env:
   PASSWORD: "{{options.password}}"
   # This is the health check. Messages quote a check's command, which is therefore kept short.

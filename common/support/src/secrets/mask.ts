@@ -19,7 +19,7 @@ export const minDistinctLength = 8;
 const minRemainderLength = 14;
 /** A secret that has been removed, also as the last word of a command that a sentence quotes. */
 const removedPattern = /^\((?:removed|secret)\)(?:`[:,.]?)?$/;
-/** These stay whole: the markers, a command that a hint quotes, and the name that is also the catalog's password. */
+/** These stay whole: the markers, a command that a hint quotes, and the name that is also the password of old catalog data. */
 const ownWordsPattern = /\((?:removed|secret)\)|`(?:npx )?devcluster [a-z-]+|devcluster/g;
 /** An id or an image such as `auth:1.2` only looks like a password after its name. */
 const identifier = { name: /^(?:id|image)$/, value: /^(?!.*:.*@(?!sha256:))[\w./:@-]+$/ };

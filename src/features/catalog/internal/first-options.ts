@@ -2,7 +2,7 @@
 import type { MarathonClient } from '../../../clients/marathon.ts';
 import { volumesOf } from '../../definitions/volumes.ts';
 import { readEntryOptions } from '../installed.ts';
-import type { EntryOptions } from './options.ts';
+import type { EntryOptions } from '../types.ts';
 
 export type AppHistory = Pick<MarathonClient, 'app' | 'versions' | 'version'>;
 

@@ -1,8 +1,7 @@
 import { DevclusterError } from '#support/errors';
 import { findClosestWord } from '#support/text/closest-word';
-import type { CatalogEntry, OptionValue } from '../entry.ts';
-
-export type EntryOptions = Readonly<Record<string, OptionValue>>;
+import type { CatalogEntry } from '../entry.ts';
+import type { EntryOptions, OptionValue } from '../types.ts';
 
 /**
  * Parses settings such as `mem=512` into an entry's options. A value gets the type of the option's default.

@@ -5,6 +5,7 @@ import { countDesiredInstances } from '#protocols/marathon/workload';
 import { messageOf } from '#support/errors';
 import { folderContains } from '#support/files/links';
 import { fetchWorkloads } from '../../../clients/workloads.ts';
+import { fillInLogins, readLogins } from '../../catalog/logins.ts';
 import type { OperationContext } from '../../context.ts';
 import { allApps } from '../../definitions/definition.ts';
 import { toLocalSettings } from '../../definitions/local-settings.ts';
@@ -13,6 +14,7 @@ import { warnOfForeignEntries } from '../../jobs/foreign-entry-warning.ts';
 import { isWholeProject, warnOfUnknownApps } from '../../jobs/prepare-warnings.ts';
 import { assertDeployable, checkDefinitions } from '../../loading/check.ts';
 import { clusterValuesOf } from '../../loading/cluster-values.ts';
+import { attemptFile } from '../../loading/failure-isolation.ts';
 import { type DesiredFiles, loadDefinitions } from '../../loading/load.ts';
 import { withMaskedOutput } from '../../loading/masked-output.ts';
 import { listChangedIds, type Problems, warnOfProblems } from '../../loading/problems.ts';
@@ -88,6 +90,24 @@ export function withOneReading(run: PlanRun): PlanRun {
   return { ...run, destination: { ...run.destination, marathon: { ...marathon, ...reading } } };
 }
 
+/** Adds the logins of the entries that are installed, unless the caller knows those that will be. */
+export async function withLogins(run: PlanRun): Promise<PlanRun> {
+  const logins = run.options.logins ?? readLogins(await run.destination.marathon.apps());
+  return { ...run, options: { ...run.options, logins } };
+}
+
+/** Fills in `{{catalog.NAME.url}}` and `{{catalog.NAME.password}}`. */
+export async function fillInCatalog({ destination, options }: PlanRun, loaded: DesiredFiles): Promise<DesiredFiles> {
+  const { isolation, logins = new Map() } = options;
+  const target = destination.cluster ? undefined : destination.name;
+  const definitions: RenderedDefinitions[] = [];
+  for (const file of loaded.definitions) {
+    const filled = await attemptFile(isolation, file.source, async () => fillInLogins(file, logins, target));
+    if (filled) definitions.push(filled);
+  }
+  return { ...loaded, definitions };
+}
+
 /** Rejects an id that the project doesn't have, without building or printing anything. */
 export async function assertIdsAreKnown({ context, destination, options }: PlanRun): Promise<void> {
   const quietContext = { ...context, progress: { ...context.progress, note() {}, warn() {} } };
@@ -111,11 +131,11 @@ async function completeSelection(
 /** Rejects what Marathon would reject, and returns the other problems, such as those of preflight/internal/checks.ts. */
 export async function validateWithPreflight(run: PlanRun, loaded: DesiredFiles): Promise<Problems> {
   const { context, destination, options } = run;
-  const { isolation, force = false, mayLackSecrets } = options;
+  const { isolation, force = false, mayLackSecrets, logins } = options;
   if (loaded.definitions.length === 0) return { findings: [], warnings: [] };
   const definitions = omitFailed(loaded.definitions, isolation);
   const project = findWholeProject(run, loaded);
-  const check = () => checkDefinitions(context, destination, definitions, { force, mayLackSecrets, project });
+  const check = () => checkDefinitions(context, destination, definitions, { force, mayLackSecrets, project, logins });
   if (!isolation) return check();
   const errors = new Map<string, unknown>();
   const problems = await isolation.attempt(errors, 'project', check);
@@ -123,7 +143,7 @@ export async function validateWithPreflight(run: PlanRun, loaded: DesiredFiles):
   const countFailures = () => isolation.files.size + isolation.apps.size;
   const countBefore = countFailures();
   await isolateRejections(isolation, definitions, (part) =>
-    withMaskedOutput(context, definitions, (masked) => assertDeployable(masked, destination, part, { force })),
+    withMaskedOutput(context, definitions, (masked) => assertDeployable(masked, destination, part, { force, logins })),
   );
   if (countFailures() === countBefore) throw errors.get('project');
   return { findings: [], warnings: [] };

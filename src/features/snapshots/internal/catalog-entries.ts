@@ -8,7 +8,7 @@ import { compareEntryData } from '../../catalog/data-compatibility.ts';
 import { type DataEnvironment, type EntryDataInfo, readEntryDataInfo } from '../../catalog/data-info.ts';
 import { adoptRestoredData } from '../../catalog/data-label.ts';
 import type { ClusterVolumes, Session } from '../../recovery/session.ts';
-import type { SavedApp } from './manifest.ts';
+import type { Manifest, SavedApp } from './manifest.ts';
 
 const toEnvironment = ({ context, destination }: Session): DataEnvironment => ({
   runtime: destination.cluster.plan.runtime,
@@ -37,10 +37,14 @@ export async function checkEntries(
   const labels: JournalSwap['labels'] = {};
   const warnings: string[] = [];
   for (const app of listAppsWithVolumes(inventory)) {
-    const saved = savedApps.find(({ id }) => id === app.id)?.entry;
-    const current = saved && (await readEntryDataInfo(app, toEnvironment(session)));
-    if (!saved || !current) continue;
-    const { conflicts, ...comparison } = compareEntryData(app.id, saved, current);
+    const savedApp = savedApps.find(({ id }) => id === app.id);
+    const current = savedApp && (await readEntryDataInfo(app, toEnvironment(session)));
+    if (!current) continue;
+    // An earlier release may have saved no description, so that the data is only known to have no random password.
+    const saved = savedApp.entry ?? { ...current, secrets: [], password: undefined };
+    const { conflicts, ...comparison } = savedApp.entry
+      ? compareEntryData(app.id, saved, current)
+      : { conflicts: [], warnings: [] };
     if (conflicts[0]) {
       const message = conflicts.map((conflict) => conflict.message).join('\n');
       throw new DevclusterError('conflict', 'SNAPSHOT_INCOMPATIBLE', message, { hint: conflicts[0].hint });
@@ -50,4 +54,14 @@ export async function checkEntries(
     warnings.push(...comparison.warnings, ...adopted.warnings);
   }
   return { labels, warnings };
+}
+
+/** A password may end up in an app's command, so one from somebody else's file must mean nothing to a shell. */
+export function omitUnsafePasswords(manifest: Manifest): Manifest {
+  const apps = manifest.apps.map((app) =>
+    app.entry?.password && !/^\w[\w.+=/@%:,-]*$/.test(app.entry.password)
+      ? { ...app, entry: { ...app.entry, password: '' } }
+      : app,
+  );
+  return { ...manifest, apps };
 }

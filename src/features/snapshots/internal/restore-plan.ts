@@ -14,8 +14,7 @@ import { waitForOtherDeployments } from '../../recovery/stop-and-start-apps.ts';
 import { assertNoneUnavailable, type VolumeHolder } from '../../volumes/nodes.ts';
 import { checkEntries } from './catalog-entries.ts';
 import { createUncoveredError, formatUpstreamHint } from './copying.ts';
-import type { SnapshotReader } from './file.ts';
-import { listSavedVolumes, type SavedApp, type SavedVolume } from './manifest.ts';
+import { listSavedVolumes, type Manifest, type SavedApp, type SavedVolume } from './manifest.ts';
 
 /** A volume that a restore replaces. */
 export interface Replacement {
@@ -46,7 +45,7 @@ type SavedInstance = SavedApp['instances'][number];
 /** Checks that the cluster can take the snapshot's data, and warns of what won't be restored. */
 export async function planSnapshotRestore(
   session: Session,
-  { manifest }: SnapshotReader,
+  manifest: Manifest,
   select: AppSelector | undefined,
 ): Promise<SnapshotRestorePlan> {
   const savedIds = manifest.apps.map(({ id }) => id);

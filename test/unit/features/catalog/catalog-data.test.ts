@@ -20,6 +20,7 @@ import {
   parseTagVersion,
 } from '../../../../src/features/catalog/internal/data-versions.ts';
 import type { AppHistory } from '../../../../src/features/catalog/internal/first-options.ts';
+import { readEntryPassword } from '../../../../src/features/catalog/password.ts';
 import { prepareEntry } from '../../../../src/features/catalog/prepare.ts';
 import { buildAppInfo } from '../../../support/builders.ts';
 
@@ -89,7 +90,7 @@ describe('an option that applies only to new data', () => {
     expect(changed.warnings).toEqual([expect.stringMatching(/only to new data.*`devcluster catalog remove postgres`/)]);
     const again = await add('postgres', [], { over: changed.app });
     expect([again.app, again.warnings]).toEqual([changed.app, changed.warnings]);
-    expect((await add('postgres', ['database=app', 'password=devcluster'], { over: again.app })).warnings).toEqual([]);
+    expect((await add('postgres', ['database=app', 'password=(random)'], { over: again.app })).warnings).toEqual([]);
   });
 
   it.each([
@@ -124,6 +125,14 @@ describe('an option that applies only to new data', () => {
     });
   });
 
+  it("gets a random password in the user's own entry too, which adopts the default with earlier data", async () => {
+    const entry = await writeEntry('options: { password: printed }\ndata: { initialOptions: [password] }');
+    const { app } = await add(entry);
+    expect(readEntryPassword(app)).not.toBe('printed');
+    const saved = { ...(await readInfo(entry, ['password=printed'])), password: undefined };
+    expect(readEntryPassword(await adoptRestoredData(app, saved, docker))).toBe('printed');
+  });
+
   it('leaves an entry that declares nothing as it is', async () => {
     const { app, earlierApp } = await add(await writeEntry('options: { password: a }'));
     expect(app).toEqual(earlierApp);
@@ -146,7 +155,9 @@ describe('an entry that an earlier release has added', () => {
   });
 
   it('is compared with the version for which its volume was created', async () => {
-    const apps = await Promise.all(['removed', 'first', 'later'].map((name) => add('postgres', [`database=${name}`])));
+    const apps = await Promise.all(
+      ['removed', 'first', 'later'].map((name) => add('postgres', [`database=${name}`, 'password=a'])),
+    );
     const versions = [1000, 2000, 3000].map((ms) => new Date(ms).toISOString());
     const over = apps[2]!.earlierApp;
     const localVolumes = [{ persistenceId: `catalog_postgres#data#${timeUuid(2000, Math.random)}` }];
@@ -234,12 +245,13 @@ describe('a changed version', () => {
 describe('the description of saved data', () => {
   const id = '/catalog/postgres';
 
-  it('is plain JSON without the password, with or without the label', async () => {
+  it('is plain JSON with the password, with or without the label', async () => {
     const { app, earlierApp } = await add('postgres', ['password=sw0rdfish']);
     for (const each of [app, earlierApp]) {
       const info = await readEntryDataInfo(each, docker);
       expect(info).toMatchObject({ entry: 'postgres', dataVersion: '17.9', options: [{ initial: 'app' }] });
-      expect(JSON.stringify(info)).not.toContain('sw0rdfish');
+      expect(JSON.stringify({ ...info, password: undefined })).not.toContain('sw0rdfish');
+      expect(info?.password).toBe('sw0rdfish');
       expect(entryDataInfoSchema.parse({ ...JSON.parse(JSON.stringify(info)), later: 1 })).toEqual(info);
     }
   });
@@ -302,9 +314,10 @@ describe('the description of saved data', () => {
     }
   });
 
-  it('replaces the initial password when it is restored', async () => {
+  it('replaces the initial password when it is restored with only its hash', async () => {
     const { app } = await add('postgres');
-    const { labels = {}, warnings } = await adoptRestoredData(app, await readInfo('postgres', ['password=b']), docker);
+    const saved = { ...(await readInfo('postgres', ['password=b'])), password: undefined };
+    const { labels = {}, warnings } = await adoptRestoredData(app, saved, docker);
     expect(warnings).toEqual([expect.stringContaining('another password')]);
     const over = { ...app, labels };
     expect((await add('postgres', [], { over })).warnings).toHaveLength(1);

@@ -330,9 +330,10 @@ describe('the URL of an entry', () => {
   };
 
   it('has the same name and port for all tasks, and the published port for the host machine', async () => {
-    const inCluster = 'redis://default:devcluster@redis.catalog.marathon.mesos:6379';
-    expect(await at(false, [])).toEqual({ inCluster, here: 'redis://default:devcluster@at-node:6379' });
-    expect(await at(true, [31005])).toEqual({ inCluster, here: 'redis://default:devcluster@at-node:31005' });
+    const matchUrl = (address: string) => expect.stringMatching(new RegExp(`^redis://default:\\w+@${address}$`));
+    const inCluster = matchUrl('redis.catalog.marathon.mesos:6379');
+    expect(await at(false, [])).toEqual({ inCluster, here: matchUrl('at-node:6379') });
+    expect(await at(true, [31005])).toEqual({ inCluster, here: matchUrl('at-node:31005') });
   });
 
   it('has its password percent-encoded', async () => {

@@ -12,7 +12,8 @@ import {
   type NodeData,
   type UnrecordedNode,
 } from '../../../../cluster/data/stored-data.ts';
-import { readDataLabel } from '../../../catalog/data-info.ts';
+import type { RuntimeKind } from '../../../../config/types.ts';
+import { readRemovedDataInfo } from '../../../catalog/data-info.ts';
 import { describeUncovered, type UncoveredData } from '../../../recovery/inventory.ts';
 import { listDataOfRemovedNodes } from '../../../recovery/stray-volumes.ts';
 import { hasData, hasSwappedData, type Removal, removalsOf } from '../../../trash/removals.ts';
@@ -143,11 +144,11 @@ function describeUnrecordedNode({ node, ids, runtime, hasOtherWorkDir }: Unrecor
 }
 
 /** Describes a removal in the trash as the app that it was. */
-export function toRemovedApp({ app: id, entries }: Removal): AppToCopy {
+export function toRemovedApp({ app: id, entries }: Removal, runtime: RuntimeKind): AppToCopy {
   const holders = [...Map.groupBy(entries, ({ instance }) => instance).values()].map((own) => ({
     node: own[0]!.node,
     volumes: own.map(({ volume, bytes = 0 }) => ({ id: volume, name: parseVolume(volume)!.name, bytes })),
   }));
   const definition = entries[0]?.definition as AppInfo | undefined;
-  return { id, running: holders.length, holders, entry: definition?.labels && readDataLabel(definition) };
+  return { id, running: holders.length, holders, entry: readRemovedDataInfo(definition, runtime) };
 }

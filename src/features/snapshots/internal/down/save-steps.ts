@@ -21,6 +21,7 @@ import { warnOfMissedVolumes } from '../../../../cluster/nodes/missed-volumes.ts
 import { openJournal } from '../../../../cluster/state/snapshot-journal.ts';
 import { statePaths } from '../../../../runtime/paths.ts';
 import { readEntryDataInfo } from '../../../catalog/data-info.ts';
+import { readRecordedPassword } from '../../../catalog/recorded-passwords.ts';
 import { volumesOf } from '../../../definitions/volumes.ts';
 import { createSession } from '../../../recovery/session.ts';
 import { finishEarlierCommand } from '../../../recovery/stopped-writers.ts';
@@ -70,7 +71,7 @@ export async function runSaveSteps(save: FinalSave, data: ClusterData): Promise<
   const nodes = await Promise.all(save.disks.map((disk) => readDisk(disk, data)));
   const coverage = assessCoverage({ ...data, nodes }, state.marathon);
   if (coverage.problems.length > 0) throw new Error(coverage.problems.join('. '));
-  await writeSnapshots(save, coverage);
+  await writeSnapshots(save, coverage, state);
 }
 
 async function finishInterruptedRestore({ context, cluster }: FinalSave): Promise<void> {
@@ -101,7 +102,11 @@ async function readDisk(disk: AgentDisk, before: ClusterData): Promise<NodeData>
   return { node: disk.node.name, ...content };
 }
 
-async function writeSnapshots(save: FinalSave, { apps, hasFiles, removals }: Coverage): Promise<void> {
+async function writeSnapshots(
+  save: FinalSave,
+  { apps, hasFiles, removals }: Coverage,
+  state: ClusterState,
+): Promise<void> {
   const { context, cluster, store, disks, saved } = save;
   const { record } = cluster;
   // The clusters of a project's worktrees share the store, and may be removed in the same second.
@@ -109,10 +114,13 @@ async function writeSnapshots(save: FinalSave, { apps, hasFiles, removals }: Cov
   const findDisk = (node: string) => disks.find((disk) => disk.node.name === node)!;
   if (hasFiles) {
     const environment = { runtime: record.runtime, env: context.env };
-    const describeEntry = async ({ lastApp, ...app }: Coverage['apps'][number]) => ({
-      ...app,
-      entry: lastApp && (await readEntryDataInfo(lastApp, environment)),
-    });
+    const describeEntry = async ({ lastApp, ...app }: Coverage['apps'][number]): Promise<AppToCopy> => {
+      const entry = lastApp && (await readEntryDataInfo(lastApp, environment));
+      const recorded =
+        entry && state.marathon ? undefined : await readRecordedPassword(context.env, record.name, app.id);
+      if (!recorded) return { ...app, entry };
+      return { ...app, entry: { runtime: record.runtime, options: [], secrets: [], ...entry, ...recorded } };
+    };
     const pack: VolumePacker = ({ node, id }) => findDisk(node).packVolume(id);
     await writeFile(save, { name, title: 'copy the volumes' }, await Promise.all(apps.map(describeEntry)), pack);
     saved.snapshot = name;
@@ -122,7 +130,7 @@ async function writeSnapshots(save: FinalSave, { apps, hasFiles, removals }: Cov
     const file = { name: `${name}${trashInfix}${id}`, title: `copy ${app} from the trash (${id})` };
     const pack: VolumePacker = ({ node, id }) =>
       findDisk(node).packTrashEntry(entries.find(({ volume }) => volume === id)!);
-    await writeFile(save, file, [toRemovedApp(removal)], pack);
+    await writeFile(save, file, [toRemovedApp(removal, record.runtime)], pack);
     saved.trashSnapshots.push(file.name);
   }
 }

@@ -1,0 +1,227 @@
+import { describe, expect, it } from 'vitest';
+import type { AppInfo } from '#protocols/marathon/types';
+import {
+  type EntryDataInfo,
+  readEntryDataInfo,
+  readRemovedDataInfo,
+} from '../../../../src/features/catalog/data-info.ts';
+import { adoptRestoredData, labelEntryData } from '../../../../src/features/catalog/data-label.ts';
+import { describeTargetDestination } from '../../../../src/features/catalog/destination.ts';
+import { withEntry } from '../../../../src/features/catalog/find.ts';
+import { fillInLogins, readLogins, refillLogins } from '../../../../src/features/catalog/logins.ts';
+import { adoptPassword, keepDataPassword, readEntryPassword } from '../../../../src/features/catalog/password.ts';
+import { prepareEntry } from '../../../../src/features/catalog/prepare.ts';
+import type { EntryLogins } from '../../../../src/features/definitions/catalog-values.ts';
+import { labelShellValues, listTextsFromShell } from '../../../../src/features/definitions/masked-values.ts';
+import { loadDefinitionObjects } from '../../../../src/features/loading/objects.ts';
+import { assertPasswordsMatch } from '../../../../src/features/preflight/wrong-passwords.ts';
+import { omitUnsafePasswords } from '../../../../src/features/snapshots/internal/catalog-entries.ts';
+import { createManifestHeader } from '../../../../src/features/snapshots/internal/manifest.ts';
+
+const docker = { runtime: 'docker', env: {} } as const;
+const fail = () => Promise.reject(new Error('Marathon has no history'));
+const entries = ['mariadb', 'minio', 'mongodb', 'mysql', 'postgres', 'rabbitmq', 'redis'];
+
+function add(name: string, settings: string[] = [], over?: AppInfo, isConfigured = false) {
+  const destination = describeTargetDestination({ name: 'test', url: '' }, {}, over ? [over] : []);
+  return withEntry(name, { cwd: '/', signal: new AbortController().signal }, async (entry) => {
+    const prepared = await prepareEntry(entry, destination, { settings, isConfigured });
+    const history = { app: fail, versions: fail, version: fail };
+    const { definitions, warnings } = await labelEntryData(entry, prepared, destination, history);
+    const app = { ...definitions.apps[0], instances: 1, tasksRunning: 1, tasksHealthy: 1 } as unknown as AppInfo;
+    return { app, warnings, password: readEntryPassword(app) };
+  });
+}
+
+/** Returns the app as 0.14.0 added it without options. */
+async function addAsEarlier(name: string): Promise<AppInfo> {
+  const { app } = await add(name, ['password=devcluster']);
+  const { 'devcluster.catalog.options': _, ...labels } = app.labels;
+  return { ...app, labels };
+}
+
+const describeData = async (app: AppInfo) => (await readEntryDataInfo(app, docker))!;
+const describeAsEarlier = async (app: AppInfo) => ({ ...(await describeData(app)), password: undefined });
+
+async function restore(app: AppInfo, saved: EntryDataInfo) {
+  const { labels = app.labels, warnings } = await adoptRestoredData(app, saved, docker);
+  const password = readEntryPassword({ labels })!;
+  return { app: { ...adoptPassword(app, password), labels }, password, warnings };
+}
+
+describe.each(entries)('the password of %s', (name) => {
+  it('is random for new data, and then stays', async () => {
+    const [first, second] = [await add(name), await add(name)];
+    expect(first.password).not.toBe(second.password);
+    expect(JSON.stringify(first.app)).not.toMatch(/devcluster(?!\.)|\(random\)/);
+    expect(await add(name, [], first.app, true)).toEqual(first);
+  });
+
+  it('stays that of an earlier release, without any change to the app', async () => {
+    const app = await addAsEarlier(name);
+    expect(await add(name, [], app, true)).toEqual({ app, warnings: [], password: 'devcluster' });
+  });
+
+  it('is adopted by a restore, as the next `up` would set it', async () => {
+    const [saved, earlier] = [await add(name), await addAsEarlier(name)];
+    const fromEarlier = await restore((await add(name)).app, await describeAsEarlier(earlier));
+    const fromNew = await restore(fromEarlier.app, await describeData(saved.app));
+    expect([fromEarlier.password, fromNew.password]).toEqual(['devcluster', saved.password]);
+    for (const restored of [fromEarlier, fromNew]) expect(await add(name, [], restored.app, true)).toEqual(restored);
+  });
+});
+
+describe('the option `password`', () => {
+  it("doesn't lock the user out of data with a random password", async () => {
+    const created = await add('postgres');
+    const configured = await add('postgres', ['password=mine'], created.app, true);
+    expect(configured).toEqual({ ...created, warnings: [expect.stringContaining('keeps the password of its data')] });
+  });
+
+  it('follows a change in the server, and can be set back', async () => {
+    const created = await add('postgres');
+    const changed = await add('postgres', ['password=mine'], created.app);
+    expect((await add('postgres', ['password=mine'], changed.app, true)).password).toBe('mine');
+    expect(await add('postgres', ['password=(random)'], changed.app)).toEqual(created);
+  });
+
+  it('yields to restored data that needs its own password', async () => {
+    const [saved, { app }] = [await add('postgres'), await add('postgres', ['password=postgres'])];
+    const restored = await restore(app, await describeData(saved.app));
+    expect((await add('postgres', ['password=postgres'], restored.app, true)).app).toEqual(restored.app);
+    expect(restored.password).toBe(saved.password);
+  });
+
+  it('holds after a restore if the server takes it at each start', async () => {
+    const [saved, { app }] = [await add('redis'), await add('redis', ['password=mine'])];
+    expect((await restore(app, await describeData(saved.app))).password).toBe('mine');
+  });
+
+  it('opens the data of an earlier release that was created with it', async () => {
+    const saved = await describeAsEarlier((await add('postgres', ['password=mine'])).app);
+    const restored = await restore((await add('postgres')).app, saved);
+    expect(restored.warnings).toEqual([expect.stringContaining('another password')]);
+    expect(await add('postgres', ['password=mine'], restored.app, true)).toMatchObject({
+      password: 'mine',
+      warnings: [],
+    });
+  });
+
+  it("replaces an earlier release's password by a random one where the server allows it", async () => {
+    const passwords = ['redis', 'postgres'].map(
+      async (name) => (await add(name, ['password=(random)'], await addAsEarlier(name))).password,
+    );
+    expect(await Promise.all(passwords)).toEqual([expect.stringMatching(/^\w{33}$/), 'devcluster']);
+  });
+});
+
+it('finds the password in a definition from the trash', async () => {
+  const { app, password } = await add('postgres');
+  const removed = [app, await addAsEarlier('postgres')].map((each) => readRemovedDataInfo(each, 'docker')?.password);
+  expect(removed).toEqual([password, 'devcluster']);
+});
+
+it("keeps the data's password in a rollback to a version from before a restore", async () => {
+  const [saved, { app }] = [await add('postgres'), await add('postgres')];
+  const restored = await restore(app, await describeData(saved.app));
+  expect(keepDataPassword(app, restored.app)).toEqual(restored.app);
+});
+
+it("adopts no password from somebody else's file that a shell would act on", async () => {
+  const [saved, present] = [await add('redis', ['password=a;reboot']), await add('redis')];
+  const apps = [{ id: '/catalog/redis', running: 1, instances: [], entry: await describeData(saved.app) }];
+  const manifest = omitUnsafePasswords({ ...createManifestHeader({ cluster: 'test' }), apps });
+  expect((await restore(present.app, manifest.apps[0]!.entry!)).password).toBe(present.password);
+});
+
+const host = 'postgres.catalog.marathon.mesos';
+const load = (fields: object) => loadDefinitionObjects(() => {}, { id: '/web', cmd: 'serve', ...fields }, true);
+const loginsWith = async (password: string): Promise<EntryLogins> =>
+  readLogins(
+    await Promise.all(
+      ['minio', 'postgres', 'redis'].map(async (name) => (await add(name, [`password=${password}`])).app),
+    ),
+  );
+
+describe('the placeholders', () => {
+  const env = {
+    URL: '{{catalog.postgres.url}}',
+    PASSWORD: '{{ catalog.postgres.password }}',
+    JDBC: `jdbc:postgresql://${host}/devcluster?password={{catalog.postgres.password}}&token=from-the-shell`,
+  };
+  const fill = async (password: string) => fillInLogins(load({ env }), await loginsWith(password)).apps[0]!;
+
+  it('get the URL and the password, which is encoded within a URL', async () => {
+    expect((await fill('a@b')).env).toEqual({
+      URL: `postgres://postgres:a%40b@${host}:5432/app`,
+      PASSWORD: 'a@b',
+      JDBC: `jdbc:postgresql://${host}/devcluster?password=a%40b&token=from-the-shell`,
+    });
+  });
+
+  it('are filled in again in a deployed app, as a deployment would do it', async () => {
+    const deployed = labelShellValues(await fill('devcluster'), ['from-the-shell']);
+    const refilled = refillLogins(deployed, await loginsWith('a@b'));
+    expect(refilled).toEqual(labelShellValues(await fill('a@b'), ['from-the-shell']));
+    expect(listTextsFromShell(refilled)).toContain('from-the-shell');
+  });
+
+  it('leave a value alone that somebody has edited', async () => {
+    const deployed = await fill('first');
+    const edited = { ...deployed, env: { ...deployed.env, PASSWORD: 'other' } };
+    expect(refillLogins(edited, await loginsWith('second')).env).toMatchObject({ PASSWORD: 'other' });
+  });
+
+  it.each([
+    [undefined, /the cluster has no entry postgres/, /devcluster up/],
+    ['prod', /the target 'prod' has no entry postgres/, /`patches`/],
+  ])('fail without the entry, with the target %s', (target, message, hint) => {
+    expect(() => fillInLogins(load({ env }), new Map(), target)).toThrow(
+      expect.objectContaining({
+        code: 'NOT_ADDED',
+        message: expect.stringMatching(message),
+        hint: expect.stringMatching(hint),
+      }),
+    );
+  });
+});
+
+describe('the check of passwords', () => {
+  const network = { domain: 'mesos', aliases: { 'db.example.com': 'postgres' } };
+  const check = async (fields: object) => assertPasswordsMatch([load(fields)], await loginsWith('right'), network);
+
+  it.each([
+    [{ env: { URL: `postgres://postgres:devcluster@${host}:5432/app` } }, 'set env.URL to "{{catalog.postgres.url}}"'],
+    [{ env: { URL: 'postgres://postgres:old@db.example.com/shop' } }, 'write {{catalog.postgres.password}} in place'],
+    [{ env: { URL: 'redis://:old@redis-catalog.marathon.mesos' } }, '{{catalog.redis.password}}'],
+    [{ env: { URL: `jdbc:postgresql://${host}/app?user=postgres&password=old` } }, 'the password in env.URL'],
+    [{ env: { DSN: `host=${host} user=postgres password=old` } }, 'the password in env.DSN'],
+    [{ env: { DB_HOST: host, DB_USER: 'postgres', DB_PASSWORD: 'old' } }, 'set env.DB_PASSWORD to'],
+    [{ env: { PGHOST: host, PGPASSWORD: 'devcluster' } }, 'set env.PGPASSWORD to'],
+    [
+      {
+        env: {
+          S3: 'http://minio.catalog.marathon.mesos:9000',
+          AWS_ACCESS_KEY_ID: 'minio',
+          AWS_SECRET_ACCESS_KEY: 'old',
+        },
+      },
+      '{{catalog.minio.password}}',
+    ],
+    [{ cmd: `PGPASSWORD=old psql -h ${host} -U postgres` }, 'the password in cmd'],
+    [{ cmd: 'redis-cli -h redis.catalog.marathon.mesos -a old ping' }, 'the password in cmd'],
+  ])('refuses %j', async (fields, edit) => {
+    const error = await check(fields).catch((thrown) => thrown);
+    expect(error).toMatchObject({ code: 'WRONG_CATALOG_PASSWORD', hint: expect.stringContaining(edit) });
+    expect(error.message + error.hint).not.toMatch(/\b(right|old)\b/);
+  });
+
+  it.each([
+    { env: { URL: `postgres://postgres:right@${host}/app` } },
+    { env: { URL: `postgres://reader:theirs@${host}/app` } },
+    { env: { URL: 'postgres://postgres:theirs@other.example.com/app' } },
+    { env: { DB_HOST: host, DB_PASSWORD: 'of-an-unknown-user', ADMIN_PASSWORD: 'devcluster' } },
+    { cmd: `psql postgres://postgres:$PASSWORD@${host}/app` },
+    { instances: 0, env: { URL: `postgres://postgres:old@${host}/app` } },
+  ])('accepts %j', (fields) => check(fields));
+});
