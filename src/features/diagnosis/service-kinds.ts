@@ -73,8 +73,6 @@ const kinds: readonly ServiceKind[] = [
   { name: 'mesos', word: /^mesos$/, port: 5050, scheme: 'http', isOwn: true },
 ];
 
-export const catalogPassword = 'devcluster';
-
 /** These words name a tool beside the server, as in `kafka-manager` or `MESOS_AGENT_HOST`. */
 const toolWord =
   /^(manager|exporter|admin|ui|rest|proxy|registry|sentinel|commander|express|agent|slave|dns|apm|mgmt|management)$/;

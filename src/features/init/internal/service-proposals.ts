@@ -2,10 +2,11 @@
 import { isIPv4 } from 'node:net';
 import { splitWords } from '#support/text/split-words';
 import type { ClusterConfig } from '../../../config/types.ts';
+import { formatCatalogPlaceholder } from '../../definitions/catalog-values.ts';
 import { patchDefinition } from '../../definitions/patches.ts';
 import { usedSecrets } from '../../definitions/secret-references.ts';
 import { imagesOf } from '../../definitions/shape.ts';
-import { catalogPassword, type ServiceKind } from '../../diagnosis/service-kinds.ts';
+import type { ServiceKind } from '../../diagnosis/service-kinds.ts';
 import { createFinding, patch, setting } from '../../preflight/findings.ts';
 import { isValidFix } from '../../preflight/propose.ts';
 import { createServiceFinder } from '../../preflight/service-names.ts';
@@ -213,7 +214,7 @@ function chooseConnection(needs: readonly ServiceNeed[], { network, ports }: Clu
     // A command isn't patched, so the entry takes its port.
     port: kind.isOwn ? ownPort : (needs.find(({ variable, port }) => !variable && port)?.port ?? kind.port),
     user: hasPassword ? kind.user! : '',
-    password: hasPassword ? catalogPassword : '',
+    password: hasPassword ? formatCatalogPlaceholder({ name: kind.name, member: 'password' }) : '',
     database: names.find((name) => sqlIdentifier.test(name) && !systemDatabase.test(name)) ?? 'app',
   };
 }

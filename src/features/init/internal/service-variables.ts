@@ -1,3 +1,4 @@
+import { formatCatalogPlaceholder } from '../../definitions/catalog-values.ts';
 import { findKindByName, type ServiceKind } from '../../diagnosis/service-kinds.ts';
 import { type AddressVariable, addressEnding } from './service-needs.ts';
 
@@ -93,7 +94,11 @@ function formatUrl(scheme: string, variable: AddressVariable, connection: Connec
   const hasLogin = password && takesLogin(scheme) && !scheme.startsWith('jdbc:');
   // Redis knows users only since version 6.
   const login = hasLogin ? `${kind.name === 'redis' ? '' : user}:${password}@` : '';
-  return `${scheme}://${login}${host}:${port}${formatSuffix(scheme, variable, connection)}`;
+  const suffix = formatSuffix(scheme, variable, connection);
+  // The entry's own URL has one of these schemes, and no options.
+  const isEntryUrl = hasLogin && /^(postgres|mysql|amqp)$/.test(scheme) && !suffix.includes('?');
+  if (isEntryUrl) return formatCatalogPlaceholder({ name: kind.name, member: 'url' });
+  return `${scheme}://${login}${host}:${port}${suffix}`;
 }
 
 /** Formats the path and the options. */

@@ -22,20 +22,20 @@ function acceptWithCompose(image: string, env: object = {}) {
 it.for<[string, string, string?]>([
   [
     'jdbc:postgresql://a/shop?currentSchema=orders&password=x@hunter2&sslkey=hunter2',
-    `jdbc:postgresql://${hostOf('postgres')}:5432/shop?user=postgres&password=devcluster&currentSchema=orders`,
+    `jdbc:postgresql://${hostOf('postgres')}:5432/shop?user=postgres&password={{catalog.postgres.password}}&currentSchema=orders`,
     'sslkey',
   ],
   [
     'mysql://a/shop?serverTimezone=Europe%2FBerlin&database=hunter2&hunter2',
-    `mysql://root:devcluster@${hostOf('mysql')}:3306/shop?serverTimezone=Europe%2FBerlin`,
+    `mysql://root:{{catalog.mysql.password}}@${hostOf('mysql')}:3306/shop?serverTimezone=Europe%2FBerlin`,
     '(no key), database',
   ],
   [
     'mongodb://a,b/?replicaSet=hunter2&tls=true&maxPoolSize=5&appName=hunter2hunter2hunter2',
-    `mongodb://root:devcluster@${hostOf('mongodb')}:27017/?authSource=admin&maxPoolSize=5`,
+    `mongodb://root:{{catalog.mongodb.password}}@${hostOf('mongodb')}:27017/?authSource=admin&maxPoolSize=5`,
     'replicaSet, tls, appName',
   ],
-  ['amqp://a?heartbeat=5', `amqp://rabbitmq:devcluster@${hostOf('rabbitmq')}:5672?heartbeat=5`],
+  ['amqp://a?heartbeat=5', `amqp://rabbitmq:{{catalog.rabbitmq.password}}@${hostOf('rabbitmq')}:5672?heartbeat=5`],
   ['a:3306/shop?charset=utf8', `${hostOf('mysql')}:3306/shop?charset=utf8`],
   ['a:27017/shop', `${hostOf('mongodb')}:27017/shop`],
   ['tcp://a:5432', `tcp://${hostOf('postgres')}:5432`],

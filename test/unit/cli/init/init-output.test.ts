@@ -50,7 +50,7 @@ describe('proposals', () => {
         '    - app: /web',
         '      set:',
         '        env.PG_HOST: postgres.catalog.marathon.mesos',
-        '        env.PG_PASSWORD: devcluster',
+        '        env.PG_PASSWORD: "{{catalog.postgres.password}}"',
         '  Its image has version 17.9. For another, add the option under `catalog`: { entry: postgres, options: { version: "TAG" } }.',
         "A patch removes uris[file:///etc/login.tgz], which nodes can't fetch.",
         "Apps won't reach these outside hosts until you replace them or list them in `network.allowed`: db.example.com, api.example.com",

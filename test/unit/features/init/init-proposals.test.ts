@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { noProgress } from '#support/logging/progress';
 import { loadConfig } from '../../../../src/config/load.ts';
-import { catalogPassword, findKindByName } from '../../../../src/features/diagnosis/service-kinds.ts';
+import { findKindByName } from '../../../../src/features/diagnosis/service-kinds.ts';
 import { readDefinitions } from '../../../../src/features/loading/read.ts';
 import { app, createRepository, dockerfile, type Files, init, initIn } from '../../cli/init-repository.ts';
 
@@ -23,30 +23,30 @@ describe('an app that expects a server', () => {
     {
       env: { DATABASE_URL: 'postgres://bob:hunter2@10.1.2.3:6432/shop?sslmode=require' },
       entry: { entry: 'postgres', options: { database: 'shop' } },
-      set: { DATABASE_URL: `postgres://postgres:devcluster@${postgres}:5432/shop?sslmode=disable` },
+      set: { DATABASE_URL: `postgres://postgres:{{catalog.postgres.password}}@${postgres}:5432/shop?sslmode=disable` },
     },
     {
       env: { DB_HOST: 'db.example.com', DB_PORT: '5432', DB_USER: 'bob', DB_PASS: 'hunter2', APP_NAME: 'a', USER: 'b' },
       entry: 'postgres',
-      set: { DB_HOST: postgres, DB_PORT: '5432', DB_USER: 'postgres', DB_PASS: 'devcluster' },
+      set: { DB_HOST: postgres, DB_PORT: '5432', DB_USER: 'postgres', DB_PASS: '{{catalog.postgres.password}}' },
     },
     {
       env: { PGHOST: '${PGHOST}', PGPASSWORD: '${PGPASSWORD}', PGDATABASE: 'shop' },
       entry: { entry: 'postgres', options: { database: 'shop' } },
-      set: { PGHOST: postgres, PGPASSWORD: 'devcluster', PGDATABASE: 'shop' },
+      set: { PGHOST: postgres, PGPASSWORD: '{{catalog.postgres.password}}', PGDATABASE: 'shop' },
     },
     {
       env: { SPRING_DATASOURCE_URL: 'jdbc:mysql://db/app?password=hunter2', SPRING_DATASOURCE_USERNAME: 'bob' },
       entry: 'mysql',
       set: {
-        SPRING_DATASOURCE_URL: `jdbc:mysql://${hostOf('mysql')}:3306/app?user=root&password=devcluster`,
+        SPRING_DATASOURCE_URL: `jdbc:mysql://${hostOf('mysql')}:3306/app?user=root&password={{catalog.mysql.password}}`,
         SPRING_DATASOURCE_USERNAME: 'root',
       },
     },
     {
       env: { CACHE: 'rediss://:hunter2@cache.example.com:6380/2' },
       entry: 'redis',
-      set: { CACHE: `redis://:devcluster@${redis}:6379/2` },
+      set: { CACHE: `redis://:{{catalog.redis.password}}@${redis}:6379/2` },
     },
     {
       env: { REDIS_HOST: 'localhost' },
@@ -56,7 +56,7 @@ describe('an app that expects a server', () => {
     {
       env: { STORE: 'mongodb+srv://bob:hunter2@a.example.com/notes' },
       entry: 'mongodb',
-      set: { STORE: `mongodb://root:devcluster@${hostOf('mongodb')}:27017/notes?authSource=admin` },
+      set: { STORE: `mongodb://root:{{catalog.mongodb.password}}@${hostOf('mongodb')}:27017/notes?authSource=admin` },
     },
     {
       env: { MONGO_HOST: 'a.example.com', MONGO_PASSWORD: 'hunter2' },
@@ -71,12 +71,17 @@ describe('an app that expects a server', () => {
     {
       env: { AMQP_URL: '${AMQP_URL}' },
       entry: 'rabbitmq',
-      set: { AMQP_URL: `amqp://rabbitmq:devcluster@${hostOf('rabbitmq')}:5672` },
+      set: { AMQP_URL: '{{catalog.rabbitmq.url}}' },
     },
     {
       env: { MYSQL_HOST: 'a', DB_USER: 'bob', MYSQL_ROOT_PASSWORD: 'hunter2', DB_SSL: 'true' },
       entry: 'mysql',
-      set: { MYSQL_HOST: hostOf('mysql'), DB_USER: 'root', MYSQL_ROOT_PASSWORD: 'devcluster', DB_SSL: 'false' },
+      set: {
+        MYSQL_HOST: hostOf('mysql'),
+        DB_USER: 'root',
+        MYSQL_ROOT_PASSWORD: '{{catalog.mysql.password}}',
+        DB_SSL: 'false',
+      },
     },
     {
       env: { DB_WRITE_HOST: 'a', DB_READ_HOST: 'b', DB_PORT: '5432' },
@@ -91,12 +96,14 @@ describe('an app that expects a server', () => {
     {
       env: { PUBLICATIONS_DB: 'jdbc:postgresql://a/shop?password=P@ss/hunter2' },
       entry: { entry: 'postgres', options: { database: 'shop' } },
-      set: { PUBLICATIONS_DB: `jdbc:postgresql://${postgres}:5432/shop?user=postgres&password=devcluster` },
+      set: {
+        PUBLICATIONS_DB: `jdbc:postgresql://${postgres}:5432/shop?user=postgres&password={{catalog.postgres.password}}`,
+      },
     },
     {
       env: { PG_HOST: 'a', PG_DB: '{{env.DB_PASSWORD}}', OTHER: 'postgres://a/{{env.NO_COLOR}}' },
       entry: 'postgres',
-      set: { PG_HOST: postgres, PG_DB: 'app', OTHER: `postgres://postgres:devcluster@${postgres}:5432/app` },
+      set: { PG_HOST: postgres, PG_DB: 'app', OTHER: '{{catalog.postgres.url}}' },
     },
     {
       env: { ES_URL: 'https://a.example.com/token/hunter2' },
@@ -189,7 +196,9 @@ describe('an app that expects a server', () => {
         { entry: 'redis', options: { password: '' } },
       ],
       network: { aliases: { db: 'postgres', q: 'redis' } },
-      patches: [{ app: '/web', set: toFields({ STORE_HOST: postgres, STORE_PASSWORD: 'devcluster' }) }],
+      patches: [
+        { app: '/web', set: toFields({ STORE_HOST: postgres, STORE_PASSWORD: '{{catalog.postgres.password}}' }) },
+      ],
     });
   });
 
@@ -200,7 +209,7 @@ describe('an app that expects a server', () => {
     ];
     const { config } = await accept({ 'pod.json': { id: '/pod', containers } });
     expect(config.patches?.[0]?.set).toEqual({
-      'containers[name=main].environment.R': `redis://:devcluster@${redis}:6379`,
+      'containers[name=main].environment.R': `redis://:{{catalog.redis.password}}@${redis}:6379`,
     });
   });
 
@@ -226,7 +235,7 @@ it.for(['postgres', 'mysql', 'mariadb', 'mongodb', 'redis', 'rabbitmq', 'minio',
     );
     const { port, user } = findKindByName(name)!;
     const { options } = parse(readme.split('---')[1]!);
-    expect([options.port, options.password]).toEqual([port, user && catalogPassword]);
+    expect([options.port, options.password]).toEqual([port, user && '(random)']);
     if (user) expect(readme).toMatch(new RegExp(`//${user}:|access key \`${user}\``));
   },
 );

@@ -131,25 +131,29 @@ describe('a patch', () => {
   const [postgres, redis, kafka] = ['postgres', 'redis', 'kafka'].map(hostOf);
 
   it.for<[Record<string, string>, string]>([
-    [{ POSTGRES_JDBC_URL: '' }, `jdbc:postgresql://${postgres}:5432/app?user=postgres&password=devcluster`],
-    [{ POSTGRES_URL: '' }, `postgresql://postgres:devcluster@${postgres}:5432/app`],
-    [{ REDIS_DATASOURCE_URL: '' }, `redis://:devcluster@${redis}:6379`],
+    [
+      { POSTGRES_JDBC_URL: '' },
+      `jdbc:postgresql://${postgres}:5432/app?user=postgres&password={{catalog.postgres.password}}`,
+    ],
+    [{ POSTGRES_URL: '' }, `postgresql://postgres:{{catalog.postgres.password}}@${postgres}:5432/app`],
+    [{ REDIS_DATASOURCE_URL: '' }, `redis://:{{catalog.redis.password}}@${redis}:6379`],
     [{ REDIS_URL: 'a' }, redis!],
     [{ REDIS_ADDR: '' }, `${redis}:6379`],
     [{ REDIS_ADDR: '', REDIS_PORT: '1', REDIS_TLS: 'true' }, redis!],
     [{ REDIS_ADDR: '', REDIS_TLS: 'true' }, `${redis}:6379`],
     [{ KAFKA_BROKERS: 'a' }, `${kafka}:9092`],
     [{ KAFKA_HOST: 'a' }, kafka!],
-    [{ A: 'amqp://a/orders' }, `amqp://rabbitmq:devcluster@${hostOf('rabbitmq')}:5672`],
-    [{ A: 'mysql://a/2024' }, `mysql://root:devcluster@${hostOf('mysql')}:3306/app`],
-    [{ A: 'mysql://a/mysql' }, `mysql://root:devcluster@${hostOf('mysql')}:3306/app`],
+    [{ A: 'amqp://a/orders' }, '{{catalog.rabbitmq.url}}'],
+    [{ A: 'mysql://a/2024' }, '{{catalog.mysql.url}}'],
+    [{ A: 'mysql://a/mysql' }, '{{catalog.mysql.url}}'],
   ])('changes the address in %j to %s', ([env, address]) => {
     expect(fixesOf(propose({ env }))[`env.${Object.keys(env)[0]}`]).toBe(address);
   });
 });
 
 describe('a warning', () => {
-  const login = '/web must log in as root with the password devcluster, which no patch can set everywhere.';
+  const login =
+    '/web must log in as root with the password {{catalog.mysql.password}}, which no patch can set everywhere.';
   const merged = (names: string) => `The entry mysql has one database, ${names}.`;
 
   it.for<[object, string[]]>([
