@@ -2,12 +2,13 @@
 //
 // Builds each commit in CHANGELOG.md from this repository's history, makes clusters with it (as processes, and in
 // Docker where an engine answers; running, stopped, and removed with their data kept) and checks after `up` of this
-// version that everything is there.
+// version that everything is there. From 0.14.0 on, it also follows the catalog's databases into new clusters.
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { isolateSettings } from '../support/isolate-settings.mjs';
+import { checkDatabases, hasDatabases } from './catalog.mjs';
 import { check, fill, tasksOf } from './contents.mjs';
 import { exitOnSignals, runInterruptibly } from './interruption.mjs';
 import { hasEngine } from './programs.mjs';
@@ -44,6 +45,14 @@ async function checkRelease(commit) {
   for (const runtime of runtimes)
     for (const [state, meeting] of Object.entries(meetings))
       await report(`${commit} ${runtime}, ${state}`, () => open(clone, runtime, meeting, commit));
+  if (released.indexOf(commit) < released.indexOf('04177ef')) return;
+  for (const runtime of runtimes) {
+    const title = `${commit} ${runtime}, the catalog's databases`;
+    const home = mkdtempSync(join(work, 'home-'));
+    const programs = { old: programIn(clone, home), current: programIn(root, home) };
+    if (await hasDatabases(runtime)) await report(title, () => checkDatabases(programs, home, runtime));
+    else console.log(`- ${title}: skipped, since PostgreSQL or Redis is missing`);
+  }
 }
 
 async function report(title, run) {
