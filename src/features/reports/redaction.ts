@@ -3,7 +3,7 @@
 import { fallBackTo, publishIgnoredError } from '#support/ignored-errors';
 import type { Variables } from '#support/processes/variables';
 import { addRemainders, maskSecrets } from '#support/secrets/mask';
-import { listUrlTokens } from '#support/secrets/url-tokens';
+import { listUrlPasswords, listUrlTokens } from '#support/secrets/url-tokens';
 import { listStrings } from '#support/values/list-strings';
 import type { MesosClient, TaskState } from '../../clients/mesos.ts';
 import { createClusterClients } from '../../cluster/access/clients.ts';
@@ -74,14 +74,16 @@ export async function readRedaction(request: RedactionRequest): Promise<Redactio
     ...(isStrict ? findEnvPlaceholderValues(definitions) : []),
   ];
   // Everything shows an app's id, so a part of it can't be kept secret.
-  const tokens = listVariableTokens([context, { env: stored }])
-    .filter((token) => !versions.some(({ id }) => id.includes(token)))
+  const isMaskable = (text: string) => !versions.some(({ id }) => id.includes(text));
+  const passwords = [...stored, ...shellValues].flatMap(listUrlPasswords).filter(isMaskable);
+  const tokens = listTokens([context, { env: stored }], isStrict)
+    .filter(isMaskable)
     // A report has to show names such as that of the database `notes_development`.
     .filter((token) => isStrict || !/^[a-z_]+$/.test(token));
   const past = { versions, startTimes: tasks?.startTimes ?? new Map(), secrets, replacements };
   return {
     secretsDir,
-    known: [...stored, ...addRemainders([...new Set(shellValues)]), ...tokens],
+    known: [...stored, ...addRemainders([...new Set(shellValues)]), ...passwords, ...tokens],
     context,
     unmaskableTasks: selectUnmaskableTasks(past, tasks?.activeIds, isStrict),
     isStrict,
@@ -126,8 +128,14 @@ function selectUnmaskableTasks(past: ClusterPast, activeIds: string[] | undefine
   return { isSelected, hasSelected };
 }
 
-/** Lists what may be tokens in the URLs of variables, also of those that Docker's parameters and patches set. */
-function listVariableTokens(document: unknown): string[] {
+/**
+ * Lists what may be tokens in the URLs of variables, also of those that Docker's parameters and patches set.
+ * @param isStrict adds all other URLs, and the paths of checks
+ */
+function listTokens(document: unknown, isStrict: boolean): string[] {
   const isVariable = (step: unknown) => /^(?:env|environment|variables|parameters)(?:\.|$)/.test(String(step));
-  return listStrings(document).flatMap(({ steps, text }) => (steps.some(isVariable) ? listUrlTokens(text) : []));
+  const isCheckPath = (steps: readonly unknown[]) => steps.at(-1) === 'path' && /Checks?\b/.test(steps.join());
+  return listStrings(document)
+    .filter(({ steps }) => isStrict || steps.some(isVariable))
+    .flatMap(({ steps, text }) => listUrlTokens(isCheckPath(steps) ? `http://task/${text}` : text));
 }

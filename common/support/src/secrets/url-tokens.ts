@@ -28,3 +28,8 @@ export function listUrlTokens(text: string): string[] {
   const parts = Array.from(text.matchAll(urlPattern), ([, , , rest = '']) => rest.split(/[/?#&=;,'\\]/)).flat();
   return parts.filter((part) => part.length >= 16 || (part.length >= 8 && /\d|[a-z][A-Z]/.test(part)));
 }
+
+/** Lists the passwords in a text's URLs, which a program may print alone. */
+export function listUrlPasswords(text: string): string[] {
+  return Array.from(text.matchAll(urlPattern), ([, , authority = '']) => /:(.+)@/.exec(authority)?.[1] ?? []).flat();
+}

@@ -18,6 +18,7 @@ async function writeBundle(app: object): Promise<string> {
   };
   await recordCluster(project, await startStubServer((path) => ({ json: responses[path] ?? {} })));
   for (const value of ['former/value+', 'stored-value']) await openSecretStore(project, 'test').set('key', value);
+  await openSecretStore(project, 'test').set('url', 'postgres://anna:open-tulip@db/shop');
   const file = join(project.cwd, 'bundle.tar.gz');
   const { exitCode, output } = startCommand(project, 'support-bundle', '--output', file);
   expect(await exitCode, output.stderr).toBe(0);
@@ -52,4 +53,14 @@ it('cuts a URL whose beginning came from the shell', async () => {
   const labels = { 'devcluster.env': JSON.stringify([[['cmd'], 5, 24]]) };
   const text = await writeBundle({ labels, cmd: 'curl https://example.com/sesame' });
   expect(text).toContain('"cmd": "curl (removed)/(removed)"');
+});
+
+it("removes the password in a secret's URL, and the tokens of other URLs and of checks, where they stand alone", async () => {
+  const text = await writeBundle({
+    cmd: 'serve open-tulip q8Zr2LmN4vXk',
+    fetch: [{ uri: 'https://example.com/q8Zr2LmN4vXk' }],
+    healthChecks: [{ path: '/ping?t=w7Yq1KlM3uWj' }],
+  });
+  expect(text).toContain('"cmd": "serve ');
+  expect(text).not.toMatch(/open-tulip|q8Zr2LmN4vXk|w7Yq1KlM3uWj/);
 });
