@@ -25,6 +25,19 @@ it.for([
   for (const text of [cause, '`runtime: process`']) expect(stderr).toContain(text);
 });
 
+it("doesn't onboard to Docker if a container of the folder's own pod runs from that folder", async ({ workspace }) => {
+  const resources = { cpus: 0.1, mem: 32 };
+  const containers = [
+    { name: 'db', resources, image: { kind: 'DOCKER', id: 'db:1' } },
+    { name: 'web', resources, exec: { command: { shell: 'cd {{folder}}; serve' } } },
+  ];
+  await writeFile(join(workspace.folder, 'marathon.json'), JSON.stringify({ id: '/pod', containers }));
+  await writeFile(join(workspace.folder, 'devcluster.yml'), 'nodes: 1');
+  const env = { DEVCLUSTER_RUNTIME: '', DOCKER_HOST: `unix://${join(workspace.folder, 'no.sock')}` };
+  const { stdout } = await workspace.with({ env }).spawn('onboard', '--yes', '--json');
+  expect(JSON.parse(stdout).error.code).toBe('NEEDS_LOCAL_PROCESSES');
+});
+
 it('onboards a folder without a file, and leaves the choice of its runtime to the user', async ({ workspace }) => {
   const env = {
     DEVCLUSTER_RUNTIME: '',

@@ -65,9 +65,12 @@ export function adviseFillingIn(name = 'NAME'): string {
 
 /** Formats how the user selects a runtime: as `--runtime docker`, or as `runtime: 'docker'`. */
 export function formatRuntimeOption(runtime: string): string {
-  // Only the file also decides for colleagues, and a project needs no key for Docker.
-  const key = runtime === 'process' ? ' (or `runtime: process` in devcluster.yml)' : '';
-  return chooseWording({ cli: `--runtime ${runtime}${key}`, library: `\`runtime: '${runtime}'\`` });
+  // Only the file also decides for colleagues and for other commands. A project needs no key for Docker.
+  const cli =
+    runtime === 'process'
+      ? '`runtime: process` in devcluster.yml (or start with --runtime process)'
+      : `--runtime ${runtime}`;
+  return chooseWording({ cli, library: `\`runtime: '${runtime}'\`` });
 }
 
 /** Formats how the user selects an engine: as `--engine mesos`, or as `engine: 'mesos'`. */

@@ -6,13 +6,14 @@ import { DevclusterError, exitCodes } from '#support/errors';
 import { runSteps } from '#support/steps/run-steps';
 import { secretPath } from '../../cluster/data/secret-store.ts';
 import { checkShellProxy } from '../../cluster/doctor/proxy.ts';
+import { applyStoredOverrides } from '../../cluster/up/stored-overrides.ts';
 import { findFile } from '../../config/load.ts';
 import { projectNames } from '../../features/definitions/files.ts';
 import type { DeploymentOutcome } from '../../features/rollout/wait.ts';
 import { storeSecrets } from '../../features/secrets/cluster-secrets.ts';
 import { extractSecret } from '../../features/secrets/configured.ts';
 import { configSources, readConfiguration } from '../cluster/configuration.ts';
-import { openCluster, toClusterContext } from '../cluster/open-cluster.ts';
+import { openCluster, readRecordIfIntact, toClusterContext } from '../cluster/open-cluster.ts';
 import { warnOfOutdatedApps } from '../cluster/outdated-apps.ts';
 import type { Context } from '../commands.ts';
 import { readSecretSources } from '../deploying/destination.ts';
@@ -126,6 +127,7 @@ async function startCluster(onboarding: Onboarding): Promise<void> {
   printHeading(onboarding, '3. Cluster');
   const up = await import('./up.ts');
   onboarding.definition = from ? undefined : findProjectDefinition(context);
+  if (onboarding.definition) await checkDefinition(context, onboarding.definition);
   const options = {
     suggestsCommands: false,
     warnsOfOutdatedApps: false,
@@ -139,6 +141,13 @@ async function startCluster(onboarding: Onboarding): Promise<void> {
     { app: [] },
   );
   if (onboarding.exitCode === exitCodes.ok && canPrompt(context)) await promptForSecrets(context);
+}
+
+async function checkDefinition(context: Context<'onboard'>, file: string): Promise<void> {
+  const { assertDefinitionSuitsRuntime } = await import('../../features/project/docker-need.ts');
+  const loaded = await readConfiguration(context);
+  const config = applyStoredOverrides(loaded, await readRecordIfIntact(context, loaded.config.name));
+  await assertDefinitionSuitsRuntime(context, config, file);
 }
 
 async function deployFirstApp(onboarding: Onboarding): Promise<void> {

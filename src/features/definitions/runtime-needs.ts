@@ -1,7 +1,9 @@
 // Finds the apps that only one of the runtimes can run.
+
+import { isObject } from '#support/values/is-object';
 import { allApps, type Definitions } from './definition.ts';
 import { hasFolderPlaceholder } from './internal/quote-folder.ts';
-import { imagesOf } from './shape.ts';
+import { imagesOf, type WorkloadDefinition } from './shape.ts';
 
 /** @returns the first app with an image, within a sentence */
 export function describeImageNeed(definitions: readonly Definitions[]): string | undefined {
@@ -11,7 +13,15 @@ export function describeImageNeed(definitions: readonly Definitions[]): string |
 
 /** @param templates aren't rendered yet @returns the first app that runs from the user's folder, within a sentence */
 export function describeFolderNeed(templates: readonly Definitions[]): string | undefined {
-  const apps = templates.flatMap(allApps).filter(({ definition }) => imagesOf(definition).length === 0);
-  const app = apps.find(({ definition }) => hasFolderPlaceholder(definition));
+  const app = templates
+    .flatMap(allApps)
+    .find(({ definition }) => listPartsWithoutImage(definition).some(hasFolderPlaceholder));
   return app && `{{folder}} in ${app.id}`;
+}
+
+/** A pod may have containers with and without an image. */
+function listPartsWithoutImage(definition: WorkloadDefinition): object[] {
+  if (imagesOf(definition).length === 0) return [definition];
+  const { containers } = definition as { containers?: unknown };
+  return Array.isArray(containers) ? containers.filter((each) => isObject(each) && !each.image) : [];
 }

@@ -2,6 +2,7 @@
 
 import { join } from 'node:path';
 import type { ClusterRecord } from '../../cluster/state/record.ts';
+import { assertDockerSuits } from '../../cluster/up/choose-runtime.ts';
 import { canRunWithoutDocker } from '../../cluster/up/docker-fallback.ts';
 import { applyStoredOverrides } from '../../cluster/up/stored-overrides.ts';
 import { isIsolated } from '../../config/isolation.ts';
@@ -11,6 +12,7 @@ import { readProjectFiles } from '../app-index/read-files.ts';
 import { findEntryNeedingDocker } from '../catalog/configured-entries.ts';
 import type { OperationContext } from '../context.ts';
 import { projectNames } from '../definitions/files.ts';
+import { describeFolderNeed } from '../definitions/runtime-needs.ts';
 import { imagesOf } from '../definitions/shape.ts';
 
 /**
@@ -30,6 +32,17 @@ export async function findDockerNeed(
   if (!canRunWithoutDocker({ ...config, runtime: 'auto' })) return 'the upstream programs';
   const need = (await findImageUse(context, config)) ?? (await findEntryNeedingDocker(context, config.catalog));
   return need ?? (config.runtime === 'docker' ? 'isolation, unless it has `runtime: process`' : undefined);
+}
+
+/** `onboard` also deploys the folder's own definition, which `up` doesn't check. @throws DevclusterError NEEDS_LOCAL_PROCESSES */
+export async function assertDefinitionSuitsRuntime(
+  { env }: OperationContext,
+  config: ClusterConfig,
+  file: string,
+): Promise<void> {
+  const { apps } = await readProjectFiles({ ...config, apps: [file] }, env);
+  const definitions = { source: file, apps: apps.map(({ id, definition }) => ({ ...definition, id })), groups: [] };
+  assertDockerSuits(config, { process: describeFolderNeed([definitions]) });
 }
 
 async function findImageUse({ cwd, env }: OperationContext, config: ClusterConfig): Promise<string | undefined> {

@@ -83,7 +83,7 @@ it('suggests local processes only for a new cluster when the base image is missi
   const pull = `Fetch it with 'docker pull ${base}'`;
   await expect(provide()).rejects.toMatchObject({
     code: 'NO_BASE_IMAGE',
-    hint: expect.stringContaining(`${pull}, or use --runtime process`),
+    hint: expect.stringContaining(`${pull}, or use \`runtime: process\``),
   });
   await expect(provide({ existing: { name: 'test' } })).rejects.toMatchObject({ hint: `${pull}.` });
 });
