@@ -13,7 +13,7 @@ import { catalogLabels, readEntryOptions } from './installed.ts';
 import { judgeVersion, versionRules } from './internal/data-versions.ts';
 import { readProgramVersion } from './internal/program-version.ts';
 import { hashSecret } from './internal/secret-hash.ts';
-import { readEntryPassword, toEarlierDefaults } from './password.ts';
+import { isGenerated, readEntryPassword, readReplacedPassword, toEarlierDefaults } from './password.ts';
 import type { EntryOptions } from './types.ts';
 
 /** These texts may come from somebody else's file, and are shown in messages, so they have no control characters. */
@@ -43,6 +43,8 @@ export const entryDataInfoSchema = z.object({
   secrets: listOf(z.object({ name: text, hash: text })),
   /** The password with which clients log in. Only snapshots store it, and those of earlier releases lack it. */
   password: z.catch(z.optional(z.string().check(z.maxLength(1000))), undefined),
+  /** The data's random password, if the option has replaced it. Only snapshots store it. */
+  replacedPassword: z.catch(z.optional(z.string().check(z.refine(isGenerated))), undefined),
   /** The version that has written the data. */
   dataVersion: z.optional(version),
   /** The version that the app runs, or tries to. */
@@ -68,8 +70,8 @@ export async function readEntryDataInfo(
 ): Promise<EntryDataInfo | undefined> {
   const name = app.labels?.[catalogLabels.entry];
   if (name === undefined) return undefined;
-  const password = readEntryPassword(app);
-  const parse = (info: object | undefined) => entryDataInfoSchema.safeParse(info && { ...info, password }).data;
+  const passwords = { password: readEntryPassword(app), replacedPassword: readReplacedPassword(app) };
+  const parse = (info: object | undefined) => entryDataInfoSchema.safeParse(info && { ...info, ...passwords }).data;
   const read = async () => {
     const stored = readDataLabel(app) ?? (await inferDataInfo(app, await findBuiltInEntry(name), environment.runtime));
     return stored && addPresentState(stored, app, environment.env);
@@ -83,7 +85,19 @@ export function readRemovedDataInfo(definition: AppInfo | undefined, runtime: Ru
   const [label, password] = [readDataLabel(definition), readEntryPassword(definition)];
   if (password === undefined) return label;
   const entry = definition.labels[catalogLabels.entry];
-  return entryDataInfoSchema.safeParse({ entry, runtime, ...label, password }).data;
+  return entryDataInfoSchema.safeParse({
+    entry,
+    runtime,
+    ...label,
+    password,
+    replacedPassword: readReplacedPassword(definition),
+  }).data;
+}
+
+/** Describes data of a user's own entry about which an earlier release has stored nothing, so that it has the default password. */
+export function describeEarlierData({ labels }: AppInfo, runtime: RuntimeKind): EntryDataInfo | undefined {
+  const entry = labels[catalogLabels.entry];
+  return entry && catalogLabels.defaultPassword in labels ? { entry, runtime, options: [], secrets: [] } : undefined;
 }
 
 /** In the label, `dataVersion` is the data's version from before the app's present version was deployed. */

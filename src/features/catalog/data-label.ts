@@ -27,7 +27,7 @@ import { judgeVersion } from './internal/data-versions.ts';
 import { type AppHistory, fetchFirstOptions } from './internal/first-options.ts';
 import { readProgramVersion } from './internal/program-version.ts';
 import { hashSecret, matchesHash } from './internal/secret-hash.ts';
-import { adoptPassword, randomPassword, toEarlierDefaults } from './password.ts';
+import { adoptPassword, randomPassword, readEntryPassword, toEarlierDefaults } from './password.ts';
 import type { PreparedEntry } from './prepare.ts';
 import type { EntryOptions } from './types.ts';
 
@@ -82,8 +82,8 @@ export async function adoptRestoredData(
   const current = await readEntryDataInfo(installed, environment);
   if (current?.entry !== saved.entry) return { labels: undefined, warnings: [] };
   const password = await chooseRestoredPassword(installed, saved, current);
-  const app = password === undefined ? installed : adoptPassword(installed, password);
-  const adoptedLabels = password === undefined ? undefined : app.labels;
+  const app = keepReplacedPassword(password === undefined ? installed : adoptPassword(installed, password), saved);
+  const adoptedLabels = app === installed ? undefined : app.labels;
   if (!current.rules) return { labels: adoptedLabels, warnings: [] };
   const defaults = current.rules.isBuiltIn ? (await findBuiltInEntry(current.entry))?.options : {};
   const values = { ...toEarlierDefaults(defaults ?? {}), ...readEntryOptions(app) };
@@ -105,6 +105,12 @@ export async function adoptRestoredData(
     labels: isDescribed ? adoptedLabels : { ...app.labels, [catalogLabels.data]: formatLabel(restored) },
     warnings,
   };
+}
+
+/** The value `(random)` of the option then returns to the password that the restored data was created with. */
+function keepReplacedPassword(app: AppInfo, { password, replacedPassword }: EntryDataInfo): AppInfo {
+  if (replacedPassword === undefined || readEntryPassword(app) !== password) return app;
+  return { ...app, labels: { ...app.labels, [catalogLabels.dataPassword]: replacedPassword } };
 }
 
 async function planCreation(
@@ -179,8 +185,9 @@ function describeChangedOptions(
   const [verb, pronoun] = origins.length > 1 ? ['apply', 'them'] : ['applies', 'it'];
   const hasOwnPassword = secrets.includes('password') && catalogLabels.dataPassword in labels;
   const howTo = hasOwnPassword ? ` (\`--set 'password=${randomPassword}'\`)` : '';
+  const advice = hasOwnPassword ? 'Unless you have changed it in the server, set' : 'Set';
   return [
-    `${names} ${verb} only to new data, and the data of ${id} was created with ${origins.join(' and ')}, so its URL may not work. Set ${pronoun} back${howTo}, or ${describeFreshStart(id)}`,
+    `${names} ${verb} only to new data, and the data of ${id} was created with ${origins.join(' and ')}, so its URL may not work. ${advice} ${pronoun} back${howTo}, or ${describeFreshStart(id)}`,
   ];
 }
 
@@ -202,6 +209,13 @@ function describeFreshStart(id: string): string {
 }
 
 /** The schema puts the fields in one order, so that an unchanged entry keeps its label and its tasks. */
-function formatLabel({ programVersion: _, address: __, password: ___, ...info }: EntryDataInfo): string {
+function formatLabel(all: EntryDataInfo): string {
+  const info = {
+    ...all,
+    programVersion: undefined,
+    address: undefined,
+    password: undefined,
+    replacedPassword: undefined,
+  };
   return JSON.stringify(entryDataInfoSchema.safeParse(info).data ?? info);
 }

@@ -54,6 +54,12 @@ export function readChosenPassword(app: Labelled): string | undefined {
   return password === undefined || password === labels[catalogLabels.dataPassword] ? undefined : String(password);
 }
 
+/** Returns the data's random password if the option has replaced it, since the server may still need it. */
+export function readReplacedPassword(app: Labelled): string | undefined {
+  const password = app.labels?.[catalogLabels.dataPassword] ?? '';
+  return isGenerated(password) && password !== readEntryPassword(app) ? password : undefined;
+}
+
 export function parseUrlLogin(url = ''): { user: string; password: string } | undefined {
   const [, user = '', password] = /:\/\/([^\s/@:]*):([^\s/@]*)@/.exec(url) ?? [];
   return password === undefined ? undefined : { user, password: valueOr(() => decodeURIComponent(password), password) };

@@ -104,7 +104,14 @@ export function refillCatalogValues<A extends RawDefinition>(
   return isCurrent ? app : keepShellPositions(app, fillCatalogValues(marked, findPresent));
 }
 
-function readPositions(app: RawDefinition): Position[] {
+/** Lists the passwords that placeholders have put into a deployed app or pod. */
+export function listFilledPasswords(app: object): string[] {
+  return readPositions(app)
+    .filter(([, , , reference]) => String(reference).endsWith('.password'))
+    .map(([steps, start, end]) => String(valueAt(app, steps) ?? '').slice(start, end));
+}
+
+function readPositions(app: object): Position[] {
   const list: unknown = valueOr(() => JSON.parse(String(valueAt(app, ['labels', positionsLabel]) ?? '[]')), []);
   return Array.isArray(list) ? list.filter((item) => Array.isArray(item) && Array.isArray(item[0])) : [];
 }

@@ -21,6 +21,8 @@ interface Attempt {
   /** It is undefined if the definition doesn't say. */
   user: string | undefined;
   password: string;
+  /** The name of the variable or of the setting that has the password. */
+  setting?: string | undefined;
 }
 
 interface WrongPassword extends Attempt {
@@ -67,7 +69,11 @@ export function assertPasswordsMatch(
   });
 }
 
-function isOwnUser({ user, password }: Attempt, login: EntryLogin): boolean {
+/** These settings hold the passwords of other servers than Redis. */
+const foreignSetting = /^PGPASSWORD|^MYSQL_PWD|^mysql|^mariadb|SECRET_ACCESS_KEY$/;
+
+function isOwnUser({ user, password, setting = '' }: Attempt, login: EntryLogin): boolean {
+  if (login.user === 'default' && foreignSetting.test(setting)) return false;
   if (user !== undefined) return user === login.user || (user === '' && login.user === 'default');
   // Redis's clients need no user. Elsewhere, only the former default tells whose password it is.
   return login.user === 'default' || password === earlierPassword;
@@ -106,10 +112,11 @@ function findInText(field: string, text = ''): Attempt[] {
   }));
   // Each command of a script has a login of its own.
   const inSettings = text.split(/\n|&&|\|\|?|;\s/).flatMap((part) => {
-    const password = passwordSetting.exec(part)?.[1] ?? passwordOption.exec(part)?.slice(1).find(Boolean);
+    const [setting, ...groups] = passwordSetting.exec(part) ?? passwordOption.exec(part) ?? [];
+    const password = groups.find(Boolean);
     if (password === undefined) return [];
     const user = userSetting.exec(part)?.[1];
-    return { hosts: listHosts(part), user, password: /:\/\/\S*\?/.test(part) ? decode(password) : password };
+    return { hosts: listHosts(part), user, setting, password: /:\/\/\S*\?/.test(part) ? decode(password) : password };
   });
   return [...inUrls, ...inSettings].map((login) => ({ field, text, ...login }));
 }
@@ -124,6 +131,8 @@ function findInVariables(path: string, env: Readonly<Record<string, unknown>> = 
     if (typeof text !== 'string') return [];
     const field = `${path}.${name}`;
     const prefix = name.replace(passwordEnding, '');
+    // A variable such as `REDIS_AUTH` may only turn the login on.
+    if (/^(?:true|false|yes|no|on|off|0|1)$/i.test(text)) return [];
     if (prefix === name || text.includes('://')) return findInText(field, text);
     const findSiblings = (ending: RegExp) =>
       Object.entries(env).flatMap(([other, value]) =>
@@ -135,7 +144,7 @@ function findInVariables(path: string, env: Readonly<Record<string, unknown>> = 
     const hosts = addresses.filter((address) => !/:[^\s/@]*@/.test(address)).flatMap(listHosts);
     const user =
       findSiblings(userEnding)[0] ?? addresses.map((each) => /:\/\/([\w.-]+)@/.exec(each)?.[1]).find(Boolean);
-    return { field, text, hosts, user, password: text };
+    return { field, text, hosts, user, password: text, setting: name };
   });
 }
 

@@ -11,6 +11,7 @@ import { findPastValues, listReplacements } from '../../cluster/data/secret-hist
 import { createSecretStore, storedValues } from '../../cluster/data/secret-store.ts';
 import type { ClusterRecord } from '../../cluster/state/record.ts';
 import { statePaths } from '../../runtime/paths.ts';
+import { listFilledPasswords } from '../definitions/catalog-values.ts';
 import { allApps, type Definitions } from '../definitions/definition.ts';
 import { findEnvPlaceholderValues, findMaskedValues, listTextsFromShell } from '../definitions/masked-values.ts';
 import { listShellValues } from '../definitions/variables.ts';
@@ -75,7 +76,10 @@ export async function readRedaction(request: RedactionRequest): Promise<Redactio
   ];
   // Everything shows an app's id, so a part of it can't be kept secret.
   const isMaskable = (text: string) => !versions.some(({ id }) => id.includes(text));
-  const passwords = [...stored, ...shellValues].flatMap(listUrlPasswords).filter(isMaskable);
+  const passwords = [
+    ...[...stored, ...shellValues].flatMap(listUrlPasswords),
+    ...definitions.flatMap(listFilledPasswords),
+  ].filter(isMaskable);
   const tokens = listTokens([context, { env: stored }], isStrict)
     .filter(isMaskable)
     // A report has to show names such as that of the database `notes_development`.

@@ -16,8 +16,9 @@ import { publishIgnoredError } from '#support/ignored-errors';
 import { runStep } from '#support/steps/run-steps';
 import { copyEntry, putEntry, readTrashes, removeEntry } from '../../cluster/data/trash.ts';
 import type { Journal, JournalRemoval, JournalVolume } from '../../cluster/state/snapshot-journal.ts';
-import { readRemovedDataInfo } from '../catalog/data-info.ts';
+import { describeEarlierData, readRemovedDataInfo } from '../catalog/data-info.ts';
 import { adoptRestoredData } from '../catalog/data-label.ts';
+import { catalogLabels } from '../catalog/installed.ts';
 import type { OperationContext } from '../context.ts';
 import { isPod } from '../definitions/definition.ts';
 import { catalogGroup } from '../definitions/own-groups.ts';
@@ -254,9 +255,11 @@ async function moveEntries(
 async function findRestoredLabels({ context, destination, removal, target }: RestoreRun) {
   const [definition] = removal.entries.flatMap((entry) => (entry.definition as AppInfo | undefined) ?? []);
   const environment = { runtime: destination.cluster.plan.runtime, env: context.env };
-  const saved = readRemovedDataInfo(definition, environment.runtime);
+  if (definition?.labels?.[catalogLabels.entry] === undefined) return undefined;
+  const app = await destination.marathon.app(target);
+  const saved = readRemovedDataInfo(definition, environment.runtime) ?? describeEarlierData(app, environment.runtime);
   if (!saved) return undefined;
-  const { labels, warnings } = await adoptRestoredData(await destination.marathon.app(target), saved, environment);
+  const { labels, warnings } = await adoptRestoredData(app, saved, environment);
   for (const warning of warnings) context.progress.warn(warning);
   return labels;
 }

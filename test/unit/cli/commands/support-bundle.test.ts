@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
+import { fillCatalogValues, markCatalogValues } from '../../../../src/features/definitions/catalog-values.ts';
 import { openSecretStore } from '../../../../src/features/secrets/cluster-secrets.ts';
 import { startStubServer } from '../../../support/stub-server.ts';
 import { createProject, recordCluster, startCommand } from '../recorded-cluster.ts';
@@ -63,4 +64,12 @@ it("removes the password in a secret's URL, and the tokens of other URLs and of 
   });
   expect(text).toContain('"cmd": "serve ');
   expect(text).not.toMatch(/open-tulip|q8Zr2LmN4vXk|w7Yq1KlM3uWj/);
+});
+
+it("removes a catalog entry's password from a variable of any name", async () => {
+  const app = fillCatalogValues(
+    markCatalogValues({ env: { DB: '{{catalog.db.password}}' } }) as object,
+    () => 'pe1f0a77',
+  );
+  expect(await writeBundle(app)).not.toContain('pe1f0a77');
 });

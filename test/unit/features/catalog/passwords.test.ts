@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { AppInfo } from '#protocols/marathon/types';
 import {
+  describeEarlierData,
   type EntryDataInfo,
   readEntryDataInfo,
   readRemovedDataInfo,
@@ -8,6 +9,7 @@ import {
 import { adoptRestoredData, labelEntryData } from '../../../../src/features/catalog/data-label.ts';
 import { describeTargetDestination } from '../../../../src/features/catalog/destination.ts';
 import { withEntry } from '../../../../src/features/catalog/find.ts';
+import { catalogLabels } from '../../../../src/features/catalog/installed.ts';
 import { fillInLogins, readLogins, refillLogins } from '../../../../src/features/catalog/logins.ts';
 import { adoptPassword, keepDataPassword, readEntryPassword } from '../../../../src/features/catalog/password.ts';
 import { prepareEntry } from '../../../../src/features/catalog/prepare.ts';
@@ -85,6 +87,15 @@ describe('the option `password`', () => {
     expect(await add('postgres', ['password=(random)'], changed.app)).toEqual(created);
   });
 
+  it.each(['a snapshot', 'the trash'])('can be set back after a restore from %s', async (source) => {
+    const created = await add('postgres');
+    const { app } = await add('postgres', ['password=mine'], created.app);
+    const saved = source === 'the trash' ? readRemovedDataInfo(app, 'docker')! : await describeData(app);
+    const restored = await restore((await add('postgres')).app, saved);
+    expect(restored.password).toBe('mine');
+    expect((await add('postgres', ['password=(random)'], restored.app)).password).toBe(created.password);
+  });
+
   it('yields to restored data that needs its own password', async () => {
     const [saved, { app }] = [await add('postgres'), await add('postgres', ['password=postgres'])];
     const restored = await restore(app, await describeData(saved.app));
@@ -119,6 +130,16 @@ it('finds the password in a definition from the trash', async () => {
   const { app, password } = await add('postgres');
   const removed = [app, await addAsEarlier('postgres')].map((each) => readRemovedDataInfo(each, 'docker')?.password);
   expect(removed).toEqual([password, 'devcluster']);
+});
+
+it('gives an own entry its default password for data about which the trash knows nothing', async () => {
+  const { app } = await add('redis');
+  const { 'devcluster.catalog.data': _, ...labels } = app.labels;
+  const own = {
+    ...app,
+    labels: { ...labels, [catalogLabels.entry]: 'own', [catalogLabels.defaultPassword]: 'former' },
+  };
+  expect((await restore(own, describeEarlierData(own, 'docker')!)).password).toBe('former');
 });
 
 it("keeps the data's password in a rollback to a version from before a restore", async () => {
@@ -222,6 +243,9 @@ describe('the check of passwords', () => {
     { env: { URL: 'postgres://postgres:theirs@other.example.com/app' } },
     { env: { DB_HOST: host, DB_PASSWORD: 'of-an-unknown-user', ADMIN_PASSWORD: 'devcluster' } },
     { cmd: `psql postgres://postgres:$PASSWORD@${host}/app` },
+    { env: { REDIS_HOST: 'redis.catalog.marathon.mesos', S3_SECRET_ACCESS_KEY: 'theirs' } },
+    { env: { REDIS_HOST: 'redis.catalog.marathon.mesos', REDIS_AUTH: 'true' } },
+    { cmd: 'PGPASSWORD=theirs ./worker --redis-host redis.catalog.marathon.mesos' },
     { instances: 0, env: { URL: `postgres://postgres:old@${host}/app` } },
   ])('accepts %j', (fields) => check(fields));
 });
