@@ -4,7 +4,7 @@ import { parseAllowedHost } from '#protocols/devcluster/allowed-hosts';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
 import type { Variables } from '#support/processes/variables';
-import type { ClusterConfig, RuntimeKind } from './types.ts';
+import type { ClusterConfig, RawConfig, RuntimeKind } from './types.ts';
 
 type WithNetwork = { network: Pick<ClusterConfig['network'], 'allowed'> };
 
@@ -13,6 +13,7 @@ interface OpenRecord {
   runtime: RuntimeKind;
   config: Pick<ClusterConfig, 'runtime'> & WithNetwork;
   plan?: { router?: unknown } | undefined;
+  overrides?: Pick<RawConfig, 'runtime'> | undefined;
   isOpenedByVariable?: boolean | undefined;
 }
 
@@ -94,8 +95,9 @@ export function describeOpenCluster(record: OpenRecord): string | undefined {
   const { runtime, config, plan, isOpenedByVariable } = record;
   if (!plan || plan.router) return undefined;
   if (runtime === 'process') {
-    const origin = config.runtime === 'process' ? 'The runtime is `process`.' : '`runtime: auto` has chosen them.';
-    return `${unisolatedNote} ${origin}`;
+    if (config.runtime !== 'process') return `${unisolatedNote} \`runtime: auto\` has chosen them.`;
+    const origin = record.overrides?.runtime === 'process' ? ', as an option or a variable of `up` has set it' : '';
+    return `${unisolatedNote} The runtime is \`process\`${origin}.`;
   }
   const setting =
     config.network.allowed === 'all'

@@ -111,7 +111,7 @@ async function chooseInitOptions(
     return { from, runtime: 'process' };
   if (from) return { from };
   context.progress.note(
-    adaptCommands`${problem} So no devcluster.yml is written; \`devcluster init --runtime process\` writes one for local processes.`,
+    adaptCommands`${problem} So no devcluster.yml is written, and this cluster gets local processes, which aren't isolated. \`devcluster init --runtime process\` writes a file for those.`,
   );
   return undefined;
 }

@@ -9,7 +9,7 @@ export function adviseOnRuntime(runtime: RuntimeKind): string {
     runtime === 'process'
       ? `Its data is untouched. A project runs in Docker by default. To keep the local processes, which can reach production, use ${formatRuntimeOption('process')}.`
       : 'To keep the cluster as it is, undo that change, or use another name with -c.';
-  const move = `To move it ${runtime === 'process' ? 'to' : 'out of'} Docker, ${adviseRecreation()}`;
+  const move = `To move it ${runtime === 'process' ? 'to' : 'out of'} Docker, ${adviseRecreation()} Most of the catalog's databases only open in their own runtime, so dump them first, as with pg_dump.`;
   return `${keep}\n${chooseWording({ cli: move, library: 'Or use another name.' })}`;
 }
 
@@ -19,5 +19,5 @@ export function describeFolderConflict(need: string): string {
 }
 
 export function adviseOnFolderConflict(): string {
-  return `Give the app an image. Or use ${formatRuntimeOption('process')}, and apps reach everything that this machine reaches, including production.`;
+  return `Give the app an image, and copy the folder into that, or mount it under \`container.volumes\`. Or use ${formatRuntimeOption('process')}, and apps reach everything that this machine reaches, including production.`;
 }

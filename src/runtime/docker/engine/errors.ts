@@ -13,7 +13,7 @@ export class DockerUnavailableError extends DevclusterError {
 
   /** @param options `remedy` is a sentence without its full stop */
   constructor(code: ErrorCode, message: string, { remedy, cause }: { remedy: string; cause?: unknown }) {
-    const alternative = `use ${formatRuntimeOption('process')} for a new cluster, which needs no Docker`;
+    const alternative = `use ${formatRuntimeOption('process')} for a new cluster, which needs no Docker, but isn't isolated from production`;
     super('missing', code, message, { hint: `${remedy}, or ${alternative}.`, cause });
     this.#remedy = remedy;
   }

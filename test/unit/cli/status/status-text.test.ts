@@ -150,7 +150,7 @@ describe('the summary of `up`', () => {
   }
   const engine = "These are devcluster's embedded servers as local processes";
   const openNote =
-    'Not isolated: local processes reach everything that this machine reaches. The runtime is `process`.';
+    'Not isolated: local processes reach everything that this machine reaches. The runtime is `process`, as an option or a variable of `up` has set it.';
   const servers = ['SERVERS', '', openNote];
   const changed = { deployed: [success(['/web', '/db', '/old'], ['/old'])] };
   const urls = { '/web': 'http://web/' };
