@@ -103,6 +103,7 @@ describe.skipIf(none)("a catalog entry's password", () => {
     const { trashSnapshots } = await succeed<{ trashSnapshots: string[] }>(workspace, 'down');
 
     await succeed(workspace, 'up');
+    await succeed(workspace, 'update', '/web', '--set', 'env.UNDONE=yes');
     await succeed(workspace, 'snapshot', 'restore', trashSnapshots[0]!);
     await succeed(workspace, 'rollback', '/catalog/postgres');
     await succeed(workspace, 'rollback', '/web');

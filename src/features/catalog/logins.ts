@@ -11,7 +11,7 @@ import {
   formatCatalogPlaceholder,
   refillCatalogValues,
 } from '../definitions/catalog-values.ts';
-import { type Definitions, mapApps } from '../definitions/definition.ts';
+import { allApps, type Definitions, mapApps } from '../definitions/definition.ts';
 import { catalogGroup } from '../definitions/own-groups.ts';
 import type { RawDefinition } from '../definitions/shape.ts';
 import { catalogLabels, entryNameOf } from './installed.ts';
@@ -48,6 +48,19 @@ export function fillInLogins<D extends Definitions>(definitions: D, logins: Entr
 /** Gives a deployed app or pod, or a stored version of one, the entries' present values. */
 export function refillLogins<A extends RawDefinition>(app: A, logins: EntryLogins): A {
   return refillCatalogValues(app, ({ name, member }) => logins.get(name)?.[member]);
+}
+
+/** A restore that a command has waited for, or finished, may have outdated its plan. @throws DevclusterError conflict */
+export function assertLoginsAreCurrent(
+  definitions: readonly Pick<Definitions, 'apps' | 'groups'>[],
+  logins: EntryLogins,
+): void {
+  const outdated = definitions
+    .flatMap(allApps)
+    .find(({ definition }) => refillLogins(definition, logins) !== definition);
+  if (!outdated) return;
+  const message = `No app was deployed, since a catalog entry that ${outdated.id} uses has changed meanwhile`;
+  throw new DevclusterError('conflict', 'MARATHON_CONFLICT', message, { hint: 'Try again.' });
 }
 
 /** @param location says in errors what uses the placeholder */

@@ -104,6 +104,10 @@ export function refillCatalogValues<A extends RawDefinition>(
   return isCurrent ? app : keepShellPositions(app, fillCatalogValues(marked, findPresent));
 }
 
+export function hasFilledValues(app: object): boolean {
+  return readPositions(app).length > 0;
+}
+
 /** Lists the passwords that placeholders have put into a deployed app or pod. */
 export function listFilledPasswords(app: object): string[] {
   return readPositions(app)

@@ -3,7 +3,9 @@
  * `diff` needs, and `deployDefinitions` carries that out. `up`, `run`, `--watch` and the library take the same steps.
  */
 
+import { assertLoginsAreCurrent, readLogins } from '../catalog/logins.ts';
 import type { OperationContext } from '../context.ts';
+import { hasFilledValues } from '../definitions/catalog-values.ts';
 import { allApps } from '../definitions/definition.ts';
 import type { DesiredFiles } from '../loading/load.ts';
 import { finishInterruptedCommand } from '../recovery/interrupted.ts';
@@ -134,6 +136,8 @@ export async function beginDeployments(
   command: 'deploy' | 'watch',
 ): Promise<() => Promise<void>> {
   if (destination.cluster) await finishInterruptedCommand(context, destination.cluster);
+  if (definitions.flatMap(allApps).some(({ definition }) => hasFilledValues(definition)))
+    assertLoginsAreCurrent(definitions, readLogins(await destination.marathon.apps()));
   await createEnclosingGroups(destination, definitions);
   await createOwnVolumes(destination, definitions);
   await noteEarlierData(context, destination, definitions);

@@ -35,8 +35,11 @@ export async function planRollback(
   logins: EntryLogins = new Map(),
 ): Promise<Deployment & { current: AppJson; restored: AppJson }> {
   const current = await readApp(marathon, id);
+  // A version that only had an entry's former password is no other version.
+  const readRefilled = async (app: string, version: string) =>
+    refillLogins(await marathon.version(app, version), logins);
   const { restored, skipped, alias, ambiguity } = await (to === undefined
-    ? findPreviousVersion(marathon, current)
+    ? findPreviousVersion({ ...marathon, version: readRefilled }, current)
     : findNamedVersion(marathon, id, to, aliases, stopVersions));
   const { version } = restored;
   for (const each of skipped) progress.note(`skipping ${each.version}, which failed: ${each.failure}`);

@@ -70,7 +70,7 @@ export function assertPasswordsMatch(
 }
 
 /** These settings hold the passwords of other servers than Redis. */
-const foreignSetting = /^PGPASSWORD|^MYSQL_PWD|^mysql|^mariadb|SECRET_ACCESS_KEY$/;
+const foreignSetting = /^PGPASSWORD|^POSTGRES_|^MYSQL_PWD|^mysql|^mariadb|SECRET_ACCESS_KEY$/;
 
 function isOwnUser({ user, password, setting = '' }: Attempt, login: EntryLogin): boolean {
   if (login.user === 'default' && foreignSetting.test(setting)) return false;
@@ -104,6 +104,8 @@ const passwordOption =
   /\bredis-cli\b.*?\s(?:-a|--pass) +["']?([^\s;"']+)|\b(?:mysql|mariadb)\w* (?:.*? )?(?:-p|--password=)["']?([^\s;"']+)/;
 const userSetting = /(?<![\w.])(?:(?:PG)?user(?:name| id)?=|uid=|--user(?:name)? +|(?<!-)-[uU] *)["']?([^\s&;"']+)/i;
 
+const dotNetAddress = /^(?:host|server|data source)=[^\n&|]*$/i;
+
 function findInText(field: string, text = ''): Attempt[] {
   const inUrls = [...text.matchAll(loginBeforeHost)].map(([, user, password = '', host = '']) => ({
     hosts: [host.toLowerCase()],
@@ -111,7 +113,7 @@ function findInText(field: string, text = ''): Attempt[] {
     password: decode(password),
   }));
   // Each command of a script has a login of its own.
-  const inSettings = text.split(/\n|&&|\|\|?|;\s/).flatMap((part) => {
+  const inSettings = (dotNetAddress.test(text) ? [text] : text.split(/\n|&&|\|\|?|;\s/)).flatMap((part) => {
     const [setting, ...groups] = passwordSetting.exec(part) ?? passwordOption.exec(part) ?? [];
     const password = groups.find(Boolean);
     if (password === undefined) return [];
@@ -121,9 +123,9 @@ function findInText(field: string, text = ''): Attempt[] {
   return [...inUrls, ...inSettings].map((login) => ({ field, text, ...login }));
 }
 
-const passwordEnding = /[_.]?(?:(?:ROOT_)?PASS(?:WORD|WD)?|PWD|AUTH|SECRET(?:_ACCESS)?_?KEY)$/i;
+const passwordEnding = /[_.]?(?:(?:ROOT_)?PASS(?:WORD|WD)?|PWD?|AUTH|SECRET(?:_ACCESS)?_?KEY)$/i;
 const userEnding = /^[_.]?(?:USER(?:_?NAME)?|LOGIN|ACCESS_?KEY(?:_ID)?)$/i;
-const addressEnding = /^[_.]?(?:HOST(?:S|_?NAME)?|SERVER|ADDR(?:ESS)?|ENDPOINT(?:_URL)?|UR[LI]|DSN)$/i;
+const addressEnding = /^[_.]?(?:HOST(?:S|_?NAME)?|SERVER|ADDR(?:ESS)?|ENDPOINT(?:_URL)?|(?:JDBC_)?UR[LI]|DSN)$/i;
 
 /** `DB_PASSWORD` belongs to the address in `DB_HOST` or `DB_URL`, and to the user in `DB_USER`. */
 function findInVariables(path: string, env: Readonly<Record<string, unknown>> = {}): Attempt[] {
@@ -138,8 +140,11 @@ function findInVariables(path: string, env: Readonly<Record<string, unknown>> = 
       Object.entries(env).flatMap(([other, value]) =>
         other.startsWith(prefix) && ending.test(other.slice(prefix.length)) ? String(value) : [],
       );
-    // Clients of S3 have their keys and their endpoint under different prefixes.
-    const addresses = /SECRET_ACCESS_KEY$/.test(name) ? Object.values(env).map(String) : findSiblings(addressEnding);
+    // Clients of S3 have their keys and their endpoint under different prefixes, and those of PostgreSQL may.
+    const siblings = findSiblings(addressEnding);
+    const isGlobal =
+      /SECRET_ACCESS_KEY$/.test(name) || (siblings.length === 0 && /^(PG|POSTGRES_)PASSWORD$/.test(name));
+    const addresses = isGlobal ? Object.values(env).map(String) : siblings;
     // A URL with a login of its own doesn't need the variable.
     const hosts = addresses.filter((address) => !/:[^\s/@]*@/.test(address)).flatMap(listHosts);
     const user =

@@ -10,7 +10,12 @@ import { adoptRestoredData, labelEntryData } from '../../../../src/features/cata
 import { describeTargetDestination } from '../../../../src/features/catalog/destination.ts';
 import { withEntry } from '../../../../src/features/catalog/find.ts';
 import { catalogLabels } from '../../../../src/features/catalog/installed.ts';
-import { fillInLogins, readLogins, refillLogins } from '../../../../src/features/catalog/logins.ts';
+import {
+  assertLoginsAreCurrent,
+  fillInLogins,
+  readLogins,
+  refillLogins,
+} from '../../../../src/features/catalog/logins.ts';
 import { adoptPassword, keepDataPassword, readEntryPassword } from '../../../../src/features/catalog/password.ts';
 import { prepareEntry } from '../../../../src/features/catalog/prepare.ts';
 import type { EntryLogins } from '../../../../src/features/definitions/catalog-values.ts';
@@ -187,6 +192,13 @@ describe('the placeholders', () => {
     expect(listTextsFromShell(refilled)).toContain('from-the-shell');
   });
 
+  it("aren't deployed once a restore has changed the password", async () => {
+    const [planned, restored] = [await loginsWith('first'), await loginsWith('second')];
+    const definitions = [fillInLogins(load({ env }), planned)];
+    expect(() => assertLoginsAreCurrent(definitions, planned)).not.toThrow();
+    expect(() => assertLoginsAreCurrent(definitions, restored)).toThrow('has changed meanwhile');
+  });
+
   it('leave a value alone that somebody has edited', async () => {
     const deployed = await fill('first');
     const edited = { ...deployed, env: { ...deployed.env, PASSWORD: 'other' } };
@@ -218,6 +230,13 @@ describe('the check of passwords', () => {
     [{ env: { URL: `jdbc:postgresql://${host}/app?user=postgres&password=old` } }, 'the password in env.URL'],
     [{ env: { DSN: `host=${host} user=postgres password=old` } }, 'the password in env.DSN'],
     [{ env: { DB_HOST: host, DB_USER: 'postgres', DB_PASSWORD: 'old' } }, 'set env.DB_PASSWORD to'],
+    [{ env: { DSN: `Host=${host}; Username=postgres; Password=old` } }, 'the password in env.DSN'],
+    [
+      { env: { A_JDBC_URL: `jdbc:postgresql://${host}/app`, A_USERNAME: 'postgres', A_PASSWORD: 'old' } },
+      'env.A_PASSWORD',
+    ],
+    [{ env: { DB_HOST: host, POSTGRES_PASSWORD: 'devcluster' } }, 'set env.POSTGRES_PASSWORD to'],
+    [{ env: { DB_HOST: host, DB_PW: 'devcluster' } }, 'set env.DB_PW to'],
     [{ env: { PGHOST: host, PGPASSWORD: 'devcluster' } }, 'set env.PGPASSWORD to'],
     [
       {
