@@ -144,7 +144,7 @@ describe.skipIf(noBrowser)('a day with the console', () => {
     await step('an intercepted app says at which port it runs, until the command is killed', async () => {
       const badge = page.getByText('intercepted', { exact: true });
       const note = page.locator('dl', { hasText: 'Runs on your machine' });
-      const { command, variables } = await interceptForIde(workspace, '/shop/checkout');
+      const { command, variables } = await interceptForIde(workspace, '/shop/checkout', '--yes');
       localAddress = `localhost:${variables.PORT0}`;
       try {
         await badge.waitFor();

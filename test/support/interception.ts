@@ -19,8 +19,8 @@ export function waitForOutput({ child, ended }: SpawnedCommand, pattern: RegExp)
 }
 
 /** Runs `intercept` without a command, as for an IDE. Resolves when it has written its file. */
-export async function interceptForIde(shell: Shell, app: string) {
-  const command = shell.spawn('intercept', app);
+export async function interceptForIde(shell: Shell, app: string, ...options: string[]) {
+  const command = shell.spawn('intercept', app, ...options);
   const [, envFile = ''] = await waitForOutput(command, /^(\/.*\.env)\n/m);
   const variables = Object.fromEntries(parseDotenv(await readFile(envFile, 'utf8'), envFile));
   return { command, envFile, variables };

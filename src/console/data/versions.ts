@@ -3,6 +3,8 @@ import { buildAppPath } from '#protocols/marathon/id-routes';
 import type { PodJson } from '#protocols/marathon/pods';
 import type { AppInfo, AppJson } from '#protocols/marathon/types';
 import { DevclusterError } from '#support/errors';
+import { readLogins, refillLogins } from '../../features/catalog/logins.ts';
+import type { RawDefinition } from '../../features/definitions/shape.ts';
 import {
   type AppVersion,
   appHistory,
@@ -72,14 +74,22 @@ export function readHistory(id: string, limit: number, signal: AbortSignal): Pro
   return appHistory(createVersionReader(signal), id, limit);
 }
 
+/** Gives a stored version the passwords that the catalog's entries have now. */
+export function withPresentLogins<V extends AppJson | PodJson>(version: V): V {
+  return refillLogins(version as RawDefinition, readLogins([...apps.peek().values()])) as V;
+}
+
 /** Finds the version that `rollback` would restore, or returns the reason why there is none. */
 export async function findRollbackVersion(
   id: string,
   signal?: AbortSignal,
 ): Promise<FoundVersion | { problem: string }> {
   const reader = createVersionReader(signal);
-  return findPreviousVersion(reader, pods.peek().get(id) ?? (await reader.app(id))).catch((error: unknown) => {
-    if (error instanceof DevclusterError) return { problem: error.message };
-    throw error;
-  });
+  const version = async (app: string, name: string) => withPresentLogins(await reader.version(app, name));
+  return findPreviousVersion({ ...reader, version }, pods.peek().get(id) ?? (await reader.app(id))).catch(
+    (error: unknown) => {
+      if (error instanceof DevclusterError) return { problem: error.message };
+      throw error;
+    },
+  );
 }

@@ -5,6 +5,7 @@ import { labelledFolder, planRestore, type StoredVersion } from '../../features/
 import { replaceApp, replacePod, restoreVersion } from '../data/actions.ts';
 import { readPods, readSomeApps } from '../data/marathon.ts';
 import { RequestError } from '../data/requests.ts';
+import { withPresentLogins } from '../data/versions.ts';
 import { formatDate } from '../model/format.ts';
 import { toEffect } from '../model/upgrade-risk.ts';
 import { performChange } from './change.tsx';
@@ -18,7 +19,7 @@ const definitionRollbackQuery = `&${definitionRollbackParameter}=true`;
  * @param isScaled whether the target has another number of instances than Marathon has stored with it
  */
 export async function restore(current: StoredVersion, stored: StoredVersion, isScaled = false): Promise<void> {
-  const target = keepDataPassword(stored, current);
+  const target = withPresentLogins(keepDataPassword(stored, current));
   const { id } = current;
   const { version } = target;
   const isPod = 'containers' in current;

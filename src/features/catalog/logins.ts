@@ -30,7 +30,9 @@ export function readLogins(apps: readonly Pick<RawDefinition, 'id' | 'labels'>[]
     const { [catalogLabels.entry]: entry, [catalogLabels.url]: url } = labels;
     if (entry === undefined || !isIdInGroup(id, catalogGroup)) continue;
     const { user = usersBesideUrls[entry], password } = parseUrlLogin(url) ?? {};
-    logins.getOrInsert(entryNameOf(id), { url, user, password: readEntryPassword({ labels }) ?? password });
+    // The console runs this in browsers, which may lack `getOrInsert`.
+    if (!logins.has(entryNameOf(id)))
+      logins.set(entryNameOf(id), { url, user, password: readEntryPassword({ labels }) ?? password });
   }
   return logins;
 }

@@ -104,7 +104,7 @@ const passwordOption =
   /\bredis-cli\b.*?\s(?:-a|--pass) +["']?([^\s;"']+)|\b(?:mysql|mariadb)\w* (?:.*? )?(?:-p|--password=)["']?([^\s;"']+)/;
 const userSetting = /(?<![\w.])(?:(?:PG)?user(?:name| id)?=|uid=|--user(?:name)? +|(?<!-)-[uU] *)["']?([^\s&;"']+)/i;
 
-const dotNetAddress = /^(?:host|server|data source)=[^\n&|]*$/i;
+const dotNetAddress = /^(?:host|server|data source)=[^\s;]+(?:; ?[a-z ]+=[^\s;]*)*;?$/i;
 
 function findInText(field: string, text = ''): Attempt[] {
   const inUrls = [...text.matchAll(loginBeforeHost)].map(([, user, password = '', host = '']) => ({
@@ -140,17 +140,21 @@ function findInVariables(path: string, env: Readonly<Record<string, unknown>> = 
       Object.entries(env).flatMap(([other, value]) =>
         other.startsWith(prefix) && ending.test(other.slice(prefix.length)) ? String(value) : [],
       );
-    // Clients of S3 have their keys and their endpoint under different prefixes, and those of PostgreSQL may.
     const siblings = findSiblings(addressEnding);
-    const isGlobal =
-      /SECRET_ACCESS_KEY$/.test(name) || (siblings.length === 0 && /^(PG|POSTGRES_)PASSWORD$/.test(name));
-    const addresses = isGlobal ? Object.values(env).map(String) : siblings;
+    const addresses = siblings.length > 0 ? siblings : listDistantAddresses(name, env);
     // A URL with a login of its own doesn't need the variable.
     const hosts = addresses.filter((address) => !/:[^\s/@]*@/.test(address)).flatMap(listHosts);
     const user =
       findSiblings(userEnding)[0] ?? addresses.map((each) => /:\/\/([\w.-]+)@/.exec(each)?.[1]).find(Boolean);
     return { field, text, hosts, user, password: text, setting: name };
   });
+}
+
+/** Clients of S3 have their keys and their endpoint under different prefixes, and those of PostgreSQL may. */
+function listDistantAddresses(name: string, env: Readonly<Record<string, unknown>>): string[] {
+  if (name.endsWith('SECRET_ACCESS_KEY')) return Object.values(env).map(String);
+  const isPostgres = /^(PG|POSTGRES_)PASSWORD$/.test(name) && env.DB_PASSWORD === undefined;
+  return isPostgres && typeof env.DB_HOST === 'string' ? [env.DB_HOST] : [];
 }
 
 /** Lists the words of a text that stand where a host does. A database or a user may have the name of an alias. */

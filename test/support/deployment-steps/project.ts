@@ -48,6 +48,7 @@ export interface Desired extends Settings {
 
 /** Marathon refuses any other role than its own in a group that doesn't enforce it. */
 export const clusterSettings = {
+  network: { allowed: 'all' },
   nodes: 1,
   samples: false,
   components: { marathon: { flags: { mesos_role: 'prod' } } },

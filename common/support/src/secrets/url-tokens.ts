@@ -1,4 +1,5 @@
 // A webhook's URL has its token in the path, where no pattern can tell it from other words.
+import { valueOr } from '../errors.ts';
 import { removedMarker } from './uri-credentials.ts';
 
 /** The groups are the scheme, the authority and the rest. JSON inside a text may escape its slashes. */
@@ -29,7 +30,10 @@ export function listUrlTokens(text: string): string[] {
   return parts.filter((part) => part.length >= 16 || (part.length >= 8 && /\d|[a-z][A-Z]/.test(part)));
 }
 
-/** Lists the passwords in a text's URLs, which a program may print alone. */
+/** Lists the passwords in a text's URLs, as they are written and decoded. A long user's name without one is a token. */
 export function listUrlPasswords(text: string): string[] {
-  return Array.from(text.matchAll(urlPattern), ([, , authority = '']) => /:(.+)@/.exec(authority)?.[1] ?? []).flat();
+  return [...text.matchAll(urlPattern)].flatMap(([, , authority = '']) => {
+    const password = /:(.+)@/.exec(authority)?.[1] ?? /^([^:]{16,})@/.exec(authority)?.[1];
+    return password ? [password, valueOr(() => decodeURIComponent(password), password)] : [];
+  });
 }

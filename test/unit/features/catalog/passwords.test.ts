@@ -265,6 +265,8 @@ describe('the check of passwords', () => {
     { env: { REDIS_HOST: 'redis.catalog.marathon.mesos', S3_SECRET_ACCESS_KEY: 'theirs' } },
     { env: { REDIS_HOST: 'redis.catalog.marathon.mesos', REDIS_AUTH: 'true' } },
     { cmd: 'PGPASSWORD=theirs ./worker --redis-host redis.catalog.marathon.mesos' },
+    { env: { POSTGRES_USER: 'postgres', POSTGRES_PASSWORD: 'theirs', POSTGRES_DB: 'db.example.com' } },
+    { cmd: 'HOST=0.0.0.0; ./migrate password=own; ./serve --redis-host redis.catalog.marathon.mesos' },
     { instances: 0, env: { URL: `postgres://postgres:old@${host}/app` } },
   ])('accepts %j', (fields) => check(fields));
 });

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { cutUrls, listUrlTokens } from '#support/secrets/url-tokens';
+import { cutUrls, listUrlPasswords, listUrlTokens } from '#support/secrets/url-tokens';
 
 it.each([
   ['https://hooks.example.com/services/T0/B0/token', 'https://hooks.example.com/(removed)'],
@@ -25,4 +25,9 @@ it.each(['http://a:80', 'see http://a/.', 'zk://a:2181,b:2181', 'unix:///run/doc
 it("lists the parts of a URL's path and query that may be tokens, but no ordinary words", () => {
   const url = 'https://hooks1.example.com/services/T0AAAAAAA/plum-otter-lantern?channel=ZrLmNvXk';
   expect(listUrlTokens(url)).toEqual(['T0AAAAAAA', 'plum-otter-lantern', 'ZrLmNvXk']);
+});
+
+it("lists a URL's password in both forms, and a token in place of the user", () => {
+  const text = 'postgres://anna:a%40b@db https://0123456789abcdef@errors.example.com ssh://git@example.com';
+  expect(new Set(listUrlPasswords(text))).toEqual(new Set(['a%40b', 'a@b', '0123456789abcdef']));
 });

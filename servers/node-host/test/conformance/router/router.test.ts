@@ -129,6 +129,7 @@ describe.skipIf(none)("an isolated cluster's router", () => {
     const { status } = await startRoutedNetwork([], { defaultRoute: '10.9.0.1' });
     expect(status).toEqual({
       problem: "Docker routes the cluster's containers through 10.9.0.1 instead of the router",
+      cause: 'gateway',
     });
   });
 });
