@@ -164,7 +164,8 @@ describe.skipIf(none)('deploy --watch in Docker', () => {
 
     await watch.stop();
     writeConfig({});
-    expect((await devcluster('status')).stderr).toContain('/web is live');
+    // The new task responds before the deployment has ended the old one, about which `status` rightly warns.
+    await expect.poll(async () => (await devcluster('status')).stderr).toContain('/web is live');
     write('out/server.sh', httpServer(8080, 'built'));
     expect((await devcluster('deploy')).code).toBe(0);
     await expectResponse('built');
