@@ -14,7 +14,7 @@ import { findOutermost } from './ignored-inputs.ts';
 import { readUsedCopies } from './image-inputs.ts';
 import type { BuiltImage } from './images.ts';
 import { listMatches } from './internal/missing-source.ts';
-import { createNamingTest } from './internal/named-files.ts';
+import { createNamingTest, type FileTest } from './internal/named-files.ts';
 import { visitLayerFiles } from './internal/saved-image.ts';
 import { openStamp } from './internal/stamps.ts';
 import { readDockerOutput } from './run-docker.ts';
@@ -58,15 +58,33 @@ export async function findShippedPaths(context: OperationContext, image: BuiltIm
 async function listSuspects(image: BuiltImage): Promise<Suspects> {
   const { roots, files: present } = await listIgnoredFiles(image);
   const earlier = image.ignoredBeforeBuild ?? present;
-  const byState = Map.groupBy([...earlier, ...present], ({ state }) => state);
+  const isNamed = await readNamingTest(image, roots);
+  const secrets = [...roots].filter((path) => isSensitive(path) && !isNamed({ path, root: path }));
+  const copies = await findCopies(image.folder, secrets, present.filter(isNamed));
+  // A build may put `.env` into its output, as Next.js does. Naming that folder doesn't name such a copy.
+  const separateCopy = (file: IgnoredFile) => (copies.has(file.path) ? { ...file, root: file.path } : file);
+  const byState = Map.groupBy([...earlier, ...present].map(separateCopy), ({ state }) => state);
   const files = [...byState.values()].map(([file]) => file!);
   const changed = new Set(files.filter(({ state }) => byState.get(state)!.length === 1));
-  const isNamed = await readNamingTest(image, roots);
   const unnamed = files.filter((file) => !isNamed(file) && (file.size > 0 || changed.has(file)));
-  return { unnamed, named: present.filter(isNamed), changed };
+  return { unnamed, named: present.map(separateCopy).filter(isNamed), changed };
 }
 
-async function readNamingTest(image: BuiltImage, roots: ReadonlySet<string>): Promise<(file: IgnoredFile) => boolean> {
+/** Returns the paths of the candidates that have the content of one of the originals. */
+async function findCopies(
+  folder: string,
+  originals: readonly string[],
+  candidates: readonly IgnoredFile[],
+): Promise<Set<string>> {
+  const sizes = new Set(originals.map((path) => valueOr(() => lstatSync(join(folder, path)).size, 0)));
+  const similar = candidates.filter(({ size }) => size > 0 && sizes.has(size));
+  const hashes = await hashFiles(folder, originals, new Set(similar.map(({ size }) => size)));
+  const copies = new Set<string>();
+  for (const { path } of similar) if (hashes.has(await hashFile(join(folder, path)))) copies.add(path);
+  return copies;
+}
+
+async function readNamingTest(image: BuiltImage, roots: ReadonlySet<string>): Promise<FileTest> {
   const copies = readUsedCopies(image);
   const isIgnored = (path: string) => roots.has(findOutermost(roots, path).replace(/\/$/, ''));
   const exclusiveSources = new Set<string>();

@@ -3,7 +3,7 @@ import type { Copy } from '../dockerfile-syntax.ts';
 import type { IgnoredFile } from '../ignored-files.ts';
 import { parsePathRule } from '../path-rules.ts';
 
-type FileTest = (file: Pick<IgnoredFile, 'path' | 'root'>) => boolean;
+export type FileTest = (file: Pick<IgnoredFile, 'path' | 'root'>) => boolean;
 
 const splitPath = (path: string): string[] => path.split('/').filter((name) => name !== '' && name !== '.');
 

@@ -95,6 +95,19 @@ it.each([
   expect(await (await createProject(files, ignored)).findRefused()).toBe(refused);
 });
 
+it.each<[string, Files, string | undefined]>([
+  ['is refused', {}, '.env, dist/config'],
+  ['is refused although Docker ignores the original', { '.dockerignore': '.env' }, 'dist/config'],
+  ['passes if Docker ignores both', { '.dockerignore': '.env\ndist/config' }, undefined],
+  ['passes if a COPY names it', { '.dockerignore': '.env', Dockerfile: 'COPY dist dist/config /app/' }, undefined],
+  ['passes if a COPY names the original', { Dockerfile: 'COPY dist .env /app/' }, undefined],
+  ['passes if a tracked file equals it', { '.dockerignore': '.env', 'docs/example': 'A=1' }, undefined],
+])('a copy of .env in a folder that a COPY names %s', async (_, settings, refused) => {
+  const output = { 'dist/config': 'A=1', 'dist/a.js': 'a()' };
+  const files = { ...output, '.env': 'A=1', '.gitignore': '.env\ndist', Dockerfile: 'COPY dist /app', ...settings };
+  expect(await (await createProject(files, output)).findRefused()).toBe(refused);
+});
+
 const all = '.env, a.jar, src/local.yml, target/';
 
 it.each([
