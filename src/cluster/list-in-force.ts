@@ -9,6 +9,7 @@ import { describeIsolationDifference, isOpenedByVariable } from '../config/isola
 import type { ClusterContext } from './context.ts';
 import type { ClusterRecord } from './state/record.ts';
 import { adviseOnRuntime } from './up/runtime-advice.ts';
+import { findProjectRuntimeOverride } from './up/stored-overrides.ts';
 
 interface ConfigText {
   path: string;
@@ -43,7 +44,7 @@ export async function assertListIsInForce(
   const settings = await readIsolationSettings(file);
   const refuse = (message: string, hint: string) =>
     new DevclusterError('conflict', 'ISOLATION_DIFFERS', message, { hint });
-  if (settings && runsProcessesWithoutConsent(record, env.DEVCLUSTER_RUNTIME || settings.runtime))
+  if (settings && runsProcessesWithoutConsent(record, env.DEVCLUSTER_RUNTIME, settings.runtime))
     throw refuse(
       `'${name}' runs local processes, but ${env.DEVCLUSTER_RUNTIME ? 'DEVCLUSTER_RUNTIME' : settings.path} asks for Docker`,
       adviseOnRuntime('process'),
@@ -65,10 +66,14 @@ export async function assertListIsInForce(
     );
 }
 
-/** An option or a variable of an earlier `up` counts as consent, and so does a test that has started the cluster. */
-function runsProcessesWithoutConsent(record: GuardedCluster, requested: unknown = 'docker'): boolean {
-  const { runtime, overrides, owner, wasTemporary } = record;
-  return runtime === 'process' && requested === 'docker' && !overrides?.runtime && !owner && !wasTemporary;
+/** An option or a variable of the project's earlier `up` counts as consent, and so does a test that has started the cluster. */
+function runsProcessesWithoutConsent(
+  record: GuardedCluster,
+  variable: string | undefined,
+  configured: unknown,
+): boolean {
+  const requested = variable || (findProjectRuntimeOverride(record) ?? configured ?? 'docker');
+  return record.runtime === 'process' && requested === 'docker' && !record.owner && !record.wasTemporary;
 }
 
 /** Whether a cluster in Docker has no router, although no file has set `allowed: all` for it. */

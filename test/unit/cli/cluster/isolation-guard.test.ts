@@ -213,13 +213,17 @@ describe('in Docker', () => {
 });
 
 describe('a cluster of local processes', () => {
+  const overrides = { runtime: 'process' } as const;
+
   it.each<[string, text: string, Partial<PlannedRecord>, variable: string, isRefused: boolean]>([
     ['is refused if the file names no runtime', '', {}, '', true],
     ['is refused if the file asks for Docker', 'runtime: docker', {}, '', true],
     ['is accepted if the file asks for it', 'runtime: process', {}, '', false],
     ['is accepted if the file leaves the choice open', 'runtime: auto', {}, '', false],
     ['is accepted with DEVCLUSTER_RUNTIME', '', {}, 'process', false],
-    ['is accepted after `up --runtime process`', '', { overrides: { runtime: 'process' } }, '', false],
+    ['is accepted after `up --runtime process`', '', { overrides, configFile: '/own/devcluster.yml' }, '', false],
+    ['is refused if that option was given without a project', '', { overrides, configFile: undefined }, '', true],
+    ['is refused if the variable contradicts it', '', { overrides, configFile: '/own/devcluster.yml' }, 'docker', true],
     ['is refused if DEVCLUSTER_RUNTIME asks for Docker', '', {}, 'docker', true],
     ['is refused if only another project has asked for it', '', { configFile: '/other/devcluster.yml' }, '', true],
   ])('%s', async (_, text, fields, variable, isRefused) => {

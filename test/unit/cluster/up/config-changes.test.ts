@@ -8,6 +8,7 @@ import {
   assertRuntimeIsKept,
 } from '../../../../src/cluster/up/config-changes.ts';
 import { prepareRun } from '../../../../src/cluster/up/prepare.ts';
+import { applyStoredOverrides } from '../../../../src/cluster/up/stored-overrides.ts';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
 import type { LoadedConfig } from '../../../../src/config/load.ts';
 import type { RawConfig } from '../../../../src/config/types.ts';
@@ -55,6 +56,16 @@ describe("ZooKeeper's kept data", () => {
     Object.assign(config.components.zookeeper, { leftOut: 'asked' });
     expect(() => assertKeptDataIsUsable(recordOf(controlNodes('abc')), config)).not.toThrow();
   });
+});
+
+it.each([
+  ['/shop/devcluster.yml', '/shop/devcluster.yml', 'process'],
+  [undefined, undefined, 'process'],
+  [undefined, '/shop/devcluster.yml', 'docker'],
+])('after `up --runtime process` with the file %s, an `up` with %s asks for %s', (configFile, file, runtime) => {
+  const stored = recordOf({}, { overrides: { runtime: 'process' }, configFile });
+  const loaded = { raw: {}, config: configOf({}), overrides: {}, file } as LoadedConfig;
+  expect(applyStoredOverrides(loaded, stored).runtime).toBe(runtime);
 });
 
 describe('a new cluster', () => {
