@@ -115,6 +115,11 @@ it('no part of a secret is in the manifests for Kubernetes of a running app', as
 });
 
 it("no part of a secret is in a support bundle, which has a report's output of tasks", async () => {
+  // A bundle leaves out the output of the other apps, since they have values from the shell.
+  const env = Object.fromEntries(storedNames.map((name) => [name, `{{secret.${name}}}`]));
+  const app = defineApp('/stored', `${printAll(storedNames)}; exit 127`, { env });
+  await (await createProject('stored', [app])).run('deploy', '--no-wait', '--json').json();
+  await eventually(async () => expect(await readActivity(app.id)).toContain('Error: no'));
   const file = join(workspace.folder, 'bundle.tgz');
   await workspace.run('support-bundle', '--app-output', '--output', file, '--yes', '--json').json();
   const bundle = gunzipSync(await readFile(file)).toString();

@@ -27,10 +27,19 @@ export function labelShellValues<A extends RawDefinition>(app: A, values: readon
   return addListLabel(app, sourceLabels.shell, locateValues(fields, values));
 }
 
-/** Labels an app or pod with the positions of the values of `{{env.NAME}}`, which only a support bundle masks. */
+/**
+ * Labels an app or pod with the positions of the values of `{{env.NAME}}`, which only a support bundle masks. An empty
+ * list is written too, since a definition without the label may have any such values.
+ */
 export function labelEnvPlaceholderValues<A extends RawDefinition>(app: A, values: readonly string[]): A {
   const fields = listStrings(app).filter(({ steps }) => !String(steps.at(-1)).startsWith('devcluster.'));
-  return addListLabel(app, sourceLabels.env, locateValues(fields, values));
+  return setListLabel(app, sourceLabels.env, locateValues(fields, values));
+}
+
+/** Whether an app, a pod or a task of Mesos has values from a shell, or lacks the label that would tell. */
+export function mayHaveShellValues(owner: object): boolean {
+  const labels = readLabels(owner);
+  return valueAt(labels, [sourceLabels.env]) !== '[]' || valueAt(labels, [maskedLabel]) !== undefined;
 }
 
 function locateValues(fields: ReturnType<typeof listStrings>, values: readonly string[]): unknown[] {
@@ -44,7 +53,8 @@ function locateValues(fields: ReturnType<typeof listStrings>, values: readonly s
 /** Updates those positions after an edit that has moved the values. */
 export function keepShellPositions<A extends RawDefinition>(before: A, after: A): A {
   const labelled = labelShellValues(after, readLocatedValues(before, sourceLabels.shell));
-  return labelEnvPlaceholderValues(labelled, readLocatedValues(before, sourceLabels.env));
+  const envValues = readLocatedValues(before, sourceLabels.env);
+  return envValues.length > 0 ? labelEnvPlaceholderValues(labelled, envValues) : labelled;
 }
 
 /** Marathon stores `uris` as `fetch`. */
@@ -52,7 +62,11 @@ const toStoredPath = ({ steps }: { steps: readonly unknown[] }) =>
   steps[0] === 'uris' ? ['fetch', steps[1], 'uri'] : steps;
 
 function addListLabel<A extends RawDefinition>(app: A, name: string, list: unknown[]): A {
-  if (list.length === 0 || !isObject(app.labels ?? {})) return app;
+  return list.length > 0 ? setListLabel(app, name, list) : app;
+}
+
+function setListLabel<A extends RawDefinition>(app: A, name: string, list: unknown[]): A {
+  if (!isObject(app.labels ?? {})) return app;
   return { ...app, labels: { ...app.labels, [name]: JSON.stringify(list) } };
 }
 
@@ -91,12 +105,13 @@ function readLocatedValues(app: unknown, label: string): string[] {
  */
 export function findMaskedValues(document: unknown): string[] {
   if (document === null || typeof document !== 'object') return [];
-  const { labels } = document as { labels?: unknown };
-  // Mesos has labels as a list of keys and values.
-  const owner = Array.isArray(labels)
-    ? { labels: Object.fromEntries(labels.map((label) => [label?.key, label?.value])) }
-    : document;
+  const owner = 'labels' in document && Array.isArray(document.labels) ? { labels: readLabels(document) } : document;
   return [...listMaskedValues(owner), ...Object.values(document).flatMap(findMaskedValues)];
+}
+
+/** Mesos has labels as a list of keys and values. */
+function readLabels({ labels }: { labels?: unknown }): unknown {
+  return Array.isArray(labels) ? Object.fromEntries(labels.map((label) => [label?.key, label?.value])) : labels;
 }
 
 /**

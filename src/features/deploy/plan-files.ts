@@ -36,9 +36,10 @@ export async function planFiles(
   const images = identifyImages(desired.images, !isTarget);
   const policy = { ...commandPolicy, now: new Date(), recordsCommitsInLabels: isTarget };
   const files = desired.definitions.map((file) =>
-    mapApps(file, (app) =>
-      labelEnvPlaceholderValues(labelShellValues(app, file.shellValues ?? []), isTarget ? [] : (file.envValues ?? [])),
-    ),
+    mapApps(file, (app) => {
+      const labelled = labelShellValues(app, file.shellValues ?? []);
+      return isTarget ? labelled : labelEnvPlaceholderValues(labelled, file.envValues ?? []);
+    }),
   );
   const planAll = (brokenIds: string[]) =>
     files.map((file) => planFile({ file, images }, running, { ...policy, brokenIds }));

@@ -1,9 +1,9 @@
 // Removes the secrets from a report or a support bundle. A value can only be masked while it is known, so this also leaves
-// out what tasks with other secrets have written.
+// out what tasks with other secrets have written. A bundle goes to strangers, so it also loses the texts that may be secret.
 import { fallBackTo, publishIgnoredError } from '#support/ignored-errors';
 import type { Variables } from '#support/processes/variables';
 import { addRemainders, maskSecrets } from '#support/secrets/mask';
-import { listUrlPasswords, listUrlTokens } from '#support/secrets/url-tokens';
+import { listUrlPasswords, listUrlTokens, spellOutUrls } from '#support/secrets/url-tokens';
 import { listStrings } from '#support/values/list-strings';
 import type { MesosClient, TaskState } from '../../clients/mesos.ts';
 import { createClusterClients } from '../../cluster/access/clients.ts';
@@ -13,12 +13,18 @@ import type { ClusterRecord } from '../../cluster/state/record.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import { listFilledPasswords } from '../definitions/catalog-values.ts';
 import { allApps, type Definitions } from '../definitions/definition.ts';
-import { findEnvPlaceholderValues, findMaskedValues, listTextsFromShell } from '../definitions/masked-values.ts';
+import {
+  findEnvPlaceholderValues,
+  findMaskedValues,
+  listTextsFromShell,
+  mayHaveShellValues,
+} from '../definitions/masked-values.ts';
 import { listShellValues } from '../definitions/variables.ts';
 import { isTaskOf } from '../tasks/app-tasks.ts';
+import { isVariableValue, removeDefinitionTexts } from './internal/definition-texts.ts';
 import { fetchKnownVersions, type KnownVersion, listGroupMembers } from './internal/known-versions.ts';
 import { removeTaskQuotes, type TaskFilter } from './internal/task-quotes.ts';
-import { type ClusterPast, listPossibleVersions, mayHaveHadFormerSecret } from './internal/unmaskable-tasks.ts';
+import { type ClusterPast, mayHaveHadFormerSecret, mayHaveHadShellValue } from './internal/unmaskable-tasks.ts';
 import { readRemovedOutput, removedOutputFolder } from './removed-output.ts';
 
 export interface RedactionRequest {
@@ -30,7 +36,7 @@ export interface RedactionRequest {
   pending?: readonly Definitions[] | undefined;
   /** Limits the resets whose apps are read; in milliseconds since 1970. */
   since?: number | undefined;
-  /** Also masks the values of `{{env.NAME}}`, and leaves out what tasks without a known definition have written. */
+  /** Also removes the values of variables, and the texts and output of the apps that may have values from a shell. */
   isStrict?: boolean;
   onUnreadableSecret?: (error: unknown) => void;
 }
@@ -84,7 +90,14 @@ export async function readRedaction(request: RedactionRequest): Promise<Redactio
     .filter(isMaskable)
     // A report has to show names such as that of the database `notes_development`.
     .filter((token) => isStrict || !/^[a-z_]+$/.test(token));
-  const past = { versions, startTimes: tasks?.startTimes ?? new Map(), secrets, replacements };
+  const past: ClusterPast = {
+    versions,
+    startTimes: tasks?.startTimes ?? new Map(),
+    tasksWithoutShellValues: tasks?.withoutShellValues,
+    secrets,
+    replacements,
+    folders: record?.configFolders,
+  };
   return {
     secretsDir,
     known: [...stored, ...addRemainders([...new Set(shellValues)]), ...passwords, ...tokens],
@@ -98,13 +111,14 @@ export async function readRedaction(request: RedactionRequest): Promise<Redactio
 export async function redact<T>(content: T, redaction: Redaction): Promise<T> {
   const { secretsDir, known, context, unmaskableTasks, isStrict } = redaction;
   const remaining = removeTaskQuotes(content, unmaskableTasks);
-  // A task may have passed its secret on, as to another app or into a volume.
+  // A task may have sent its secret to another app, or a definition may have had a copy.
   const formerSecrets = await findPastValues(
     secretsDir,
     listStrings(remaining).map(({ text }) => text),
   );
   const labelled = [...findMaskedValues(content), ...(isStrict ? findEnvPlaceholderValues(content) : [])];
-  return maskSecrets(remaining, { known: [...known, ...formerSecrets, ...labelled], context });
+  const masked = maskSecrets(remaining, { known: [...known, ...formerSecrets, ...labelled], context });
+  return isStrict ? removeDefinitionTexts(masked) : masked;
 }
 
 /** Removes the quotes of unmaskable tasks from a document that is about to be turned into sentences. */
@@ -112,13 +126,21 @@ export function removeUnmaskableQuotes<T>(content: T, { unmaskableTasks }: Redac
   return removeTaskQuotes(content, unmaskableTasks);
 }
 
-async function fetchTasks(mesos: MesosClient): Promise<{ startTimes: Map<string, number>; activeIds: string[] }> {
+interface KnownTasks {
+  startTimes: Map<string, number>;
+  activeIds: string[];
+  withoutShellValues: Set<string>;
+}
+
+async function fetchTasks(mesos: MesosClient): Promise<KnownTasks> {
   const state = await mesos.state();
   const frameworks = [...state.frameworks, ...state.completed_frameworks];
   const active = frameworks.flatMap(({ tasks, unreachable_tasks = [] }) => [...tasks, ...unreachable_tasks]);
   const toEntry = ({ id, statuses: [first] }: TaskState) => [id, first ? first.timestamp * 1000 : Date.now()] as const;
+  const all = [...frameworks.flatMap((each) => each.completed_tasks), ...active];
   return {
-    startTimes: new Map([...frameworks.flatMap((each) => each.completed_tasks), ...active].map(toEntry)),
+    startTimes: new Map(all.map(toEntry)),
+    withoutShellValues: new Set(all.filter((task) => !mayHaveShellValues(task)).map(({ id }) => id)),
     activeIds: active.map(({ id }) => id),
   };
 }
@@ -126,20 +148,23 @@ async function fetchTasks(mesos: MesosClient): Promise<{ startTimes: Map<string,
 /** @param activeIds is undefined if Mesos doesn't respond */
 function selectUnmaskableTasks(past: ClusterPast, activeIds: string[] | undefined, isStrict: boolean): TaskFilter {
   const isSelected = (taskId: string) =>
-    (isStrict && listPossibleVersions(past, taskId).length === 0) || mayHaveHadFormerSecret(past, taskId);
+    (isStrict && mayHaveHadShellValue(past, taskId)) || mayHaveHadFormerSecret(past, taskId);
+  // An app's present version is the first in the list.
+  const findDefinition = (app: string) => past.versions.find(({ id }) => id === app)?.definition ?? {};
   const hasSelected = (app: string) =>
-    activeIds?.some((id) => isTaskOf(id, app) && isSelected(id)) ?? past.replacements.length > 0;
+    (isStrict && mayHaveShellValues(findDefinition(app))) ||
+    (activeIds?.some((id) => isTaskOf(id, app) && isSelected(id)) ?? (isStrict || past.replacements.length > 0));
   return { isSelected, hasSelected };
 }
 
 /**
- * Lists what may be tokens in the URLs of variables, also of those that Docker's parameters and patches set.
+ * Lists what may be tokens in the URLs of variables.
  * @param isStrict adds all other URLs, and the paths of checks
  */
 function listTokens(document: unknown, isStrict: boolean): string[] {
-  const isVariable = (step: unknown) => /^(?:env|environment|variables|parameters)(?:\.|$)/.test(String(step));
   const isCheckPath = (steps: readonly unknown[]) => steps.at(-1) === 'path' && /Checks?\b/.test(steps.join());
-  return listStrings(document)
-    .filter(({ steps }) => isStrict || steps.some(isVariable))
-    .flatMap(({ steps, text }) => listUrlTokens(isCheckPath(steps) ? `http://task/${text}` : text));
+  return listStrings(document).flatMap(({ steps, text }) => {
+    if (isVariableValue(steps)) return [text, spellOutUrls(text)].flatMap(listUrlTokens);
+    return isStrict ? listUrlTokens(isCheckPath(steps) ? `http://task/${text}` : text) : [];
+  });
 }

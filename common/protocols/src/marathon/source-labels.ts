@@ -22,7 +22,7 @@ export const sourceLabels = {
   imageIds: 'devcluster.image-ids',
   /** Where the values from the user's shell are inside of longer texts: a list of `[path, start, end]` in JSON. */
   shell: 'devcluster.shell',
-  /** Where the values of `{{env.NAME}}` are, in the same form. Apps on a target don't have it. */
+  /** Where the values of `{{env.NAME}}` are, in the same form; `[]` says that there are none. Apps on a target don't have it. */
   env: 'devcluster.env',
 } as const;
 

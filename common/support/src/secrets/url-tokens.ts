@@ -30,6 +30,14 @@ export function listUrlTokens(text: string): string[] {
   return parts.filter((part) => part.length >= 16 || (part.length >= 8 && /\d|[a-z][A-Z]/.test(part)));
 }
 
+/** Undoes the percent-encoding of a text, and gives a scheme to the URLs in it that begin with their host. */
+export function spellOutUrls(text: string): string {
+  const decoded = text.replace(/%(?:25)*([2-7][\da-f])/gi, (_, hex: string) =>
+    String.fromCharCode(Number.parseInt(hex, 16)),
+  );
+  return decoded.replace(/(?<![\w./:-])(?=\w[\w-]*[.:][\w.:-]+[/?])/g, 'http://');
+}
+
 /** Lists the passwords in a text's URLs, as they are written and decoded. A long user's name without one is a token. */
 export function listUrlPasswords(text: string): string[] {
   return [...text.matchAll(urlPattern)].flatMap(([, , authority = '']) => {

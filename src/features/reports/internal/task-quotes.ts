@@ -5,17 +5,17 @@ import { isObject } from '#support/values/is-object';
 /** Selects the tasks whose quotes are removed. */
 export interface TaskFilter {
   isSelected(taskId: string): boolean;
-  /** Whether an app or pod has a selected task that is still active. */
+  /** Whether an app or pod has a selected task that is still active, or would start one. */
   hasSelected(app: string): boolean;
 }
 
 /** These fields have a task's output, a message about the task, or a part of its definition. */
 const quotingField =
-  /^(text|sentence|lines?|finalLines|observations|message|end|answer|awaits|request|response|lastResponse|lastFailureCause|container|labels|discovery|health_check|user)$/;
+  /^(text|sentence|lines?|finalLines|observations|message|end|answer|awaits|check|request|response|lastResponse|lastFailureCause|container|labels|discovery|health_check|user)$/;
 /** The first group is the beginning of a service's log line about a task, and the second is the task's id. */
 const loggedMessage = /( task=(\S+) .{0,200}?\b(?:message|reason)=).*/g;
 
-const explanation = `${removedMarker}, since the task may have had secrets that are no longer known`;
+const explanation = `${removedMarker}, since the task may have had secrets that can't be masked`;
 
 export function removeTaskQuotes<T>(content: T, filter: TaskFilter): T {
   const visit = (value: unknown, isOfTask: boolean, replacement?: string): unknown => {

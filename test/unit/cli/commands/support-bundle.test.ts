@@ -10,7 +10,7 @@ import { createProject, recordCluster, startCommand } from '../recorded-cluster.
 /** Writes the bundle of a cluster with one app and one secret, which was replaced once. @returns the text of the unpacked archive */
 async function writeBundle(app: object): Promise<string> {
   const project = await createProject();
-  const apps = [{ id: '/web', version: '2026-01-01T00:00:00.000Z', ...app }];
+  const apps = [{ id: '/web', version: '2026-01-01T00:00:00.000Z', labels: { 'devcluster.env': '[]' }, ...app }];
   const responses: Record<string, unknown> = {
     '/v2/apps': { apps },
     '/v2/apps/web/versions': { versions: [] },
@@ -27,8 +27,8 @@ async function writeBundle(app: object): Promise<string> {
 }
 
 it("removes an app's password from a support bundle", async () => {
-  const text = await writeBundle({ env: { DB_PASSWORD: 'plain-value', DB_NAME: 'orders' } });
-  expect(text).toContain('"DB_NAME": "orders"');
+  const text = await writeBundle({ env: { DB_PASSWORD: 'plain-value', WORKERS: '4' } });
+  expect(text).toContain('"WORKERS": "4"');
   expect(text).not.toContain('plain-value');
 });
 
@@ -50,10 +50,34 @@ it('keeps only the scheme, host and port of the URLs in a support bundle', async
   expect(text).not.toMatch(/sesame|q8Zr2LmN4vXk/);
 });
 
-it('cuts a URL whose beginning came from the shell', async () => {
-  const labels = { 'devcluster.env': JSON.stringify([[['cmd'], 5, 24]]) };
-  const text = await writeBundle({ labels, cmd: 'curl https://example.com/sesame' });
-  expect(text).toContain('"cmd": "curl (removed)/(removed)"');
+it.each([
+  ['percent-encoded', encodeURIComponent('https://hooks.example.com/services/q8Zr2LmN4vXk')],
+  ['without a scheme', 'hooks.example.com/services/q8Zr2LmN4vXk'],
+])("removes the token of a variable's URL that is %s, also where it stands alone", async (_, url) => {
+  const text = await writeBundle({ env: { HOOK: url }, cmd: 'serve q8Zr2LmN4vXk' });
+  expect(text).toContain('"HOOK": "(removed)"');
+  expect(text).toContain('"cmd": "serve (removed)"');
+});
+
+it("removes a variable's value that looks like nothing special, but not the name of its secret", async () => {
+  const text = await writeBundle({
+    env: { key: 'sesame', TOKEN: { secret: 'key' } },
+    secrets: { key: { source: 'key' } },
+    container: { docker: { parameters: [{ key: 'env', value: 'WORD=sesame' }] } },
+  });
+  expect(text).not.toContain('sesame');
+  expect(text).toMatch(/"secret": "key".*"key": "env"/s);
+});
+
+it.each([
+  ['`{{env.NAME}}`', { 'devcluster.env': '[[["cmd"],6,9]]' }],
+  ['a variable from the shell', { 'devcluster.env': '[]', 'devcluster.masked': '[["env","PIN"]]' }],
+  ['no label that rules out values from the shell', {}],
+])('removes the texts of a definition with %s, however short they are', async (_, labels) => {
+  const container = { type: 'DOCKER', docker: { image: 'shop:z_q' } };
+  const text = await writeBundle({ labels: { ...labels, x: 'z_q' }, cmd: 'serve z_q', env: { PIN: '739' }, container });
+  expect(text).not.toMatch(/z_q|"739"/);
+  expect(text).toMatch(/"id": "\/web".*"PIN": "\(removed\)".*"type": "DOCKER"/s);
 });
 
 it("removes the password in a secret's URL, and the tokens of other URLs and of checks, where they stand alone", async () => {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { cutUrls, listUrlPasswords, listUrlTokens } from '#support/secrets/url-tokens';
+import { cutUrls, listUrlPasswords, listUrlTokens, spellOutUrls } from '#support/secrets/url-tokens';
 
 it.each([
   ['https://hooks.example.com/services/T0/B0/token', 'https://hooks.example.com/(removed)'],
@@ -25,6 +25,14 @@ it.each(['http://a:80', 'see http://a/.', 'zk://a:2181,b:2181', 'unix:///run/doc
 it("lists the parts of a URL's path and query that may be tokens, but no ordinary words", () => {
   const url = 'https://hooks1.example.com/services/T0AAAAAAA/plum-otter-lantern?channel=ZrLmNvXk';
   expect(listUrlTokens(url)).toEqual(['T0AAAAAAA', 'plum-otter-lantern', 'ZrLmNvXk']);
+});
+
+it.each([
+  ['https%3A%2F%2Fa.example%252Ftoken', 'https://a.example/token'],
+  ['--to=a.example/token db:80?token', '--to=http://a.example/token http://db:80?token'],
+  ['/srv/app.d/file https://a.example/b.c/d 100%', '/srv/app.d/file https://a.example/b.c/d 100%'],
+])('spells out the URLs in %s', (text, expected) => {
+  expect(spellOutUrls(text)).toBe(expected);
 });
 
 it("lists a URL's password in both forms, and a token in place of the user", () => {
