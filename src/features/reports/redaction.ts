@@ -163,8 +163,10 @@ function selectUnmaskableTasks(past: ClusterPast, activeIds: string[] | undefine
  */
 function listTokens(document: unknown, isStrict: boolean): string[] {
   const isCheckPath = (steps: readonly unknown[]) => steps.at(-1) === 'path' && /Checks?\b/.test(steps.join());
-  return listStrings(document).flatMap(({ steps, text }) => {
-    if (isVariableValue(steps)) return [text, spellOutUrls(text)].flatMap(listUrlTokens);
-    return isStrict ? listUrlTokens(isCheckPath(steps) ? `http://task/${text}` : text) : [];
-  });
+  // An image's name looks like a URL without a scheme.
+  const isImage = (steps: readonly unknown[]) => !isVariableValue(steps) && /image/.test(steps.join());
+  return listStrings(document)
+    .filter(({ steps }) => (isStrict ? !isImage(steps) : isVariableValue(steps)))
+    .flatMap(({ steps, text }) => (isCheckPath(steps) ? `http://task/${text}` : [text, spellOutUrls(text)]))
+    .flatMap(listUrlTokens);
 }

@@ -59,6 +59,13 @@ it.each([
   expect(text).toContain('"cmd": "serve (removed)"');
 });
 
+it("removes the token of a command's URL without a scheme, but not an image's name", async () => {
+  const container = { docker: { image: 'registry.example.com/team/service2027' } };
+  const text = await writeBundle({ cmd: 'curl hooks.example.com/q8Zr2LmN4vXk', container });
+  expect(text).toContain('"cmd": "curl hooks.example.com/(removed)"');
+  expect(text).toContain(container.docker.image);
+});
+
 it("removes a variable's value that looks like nothing special, but not the name of its secret", async () => {
   const text = await writeBundle({
     env: { key: 'sesame', TOKEN: { secret: 'key' } },
