@@ -17,12 +17,12 @@ import type { Workspace } from './workspace.ts';
 const none = skipped(postgres !== undefined, "the catalog's passwords", 'no postgresql');
 
 /** The app is only healthy if it logs in. */
-function writeProject({ folder }: Workspace, url = '{{catalog.postgres.url}}'): void {
+function writeProject({ folder }: Workspace, url = '{{catalog.postgres.url}}', settings: object = {}): void {
   const healthChecks = createHealthChecks(`${postgres}/psql -w "$URL" -c 'select 1'`);
   const app = { id: '/web', cpus: 0.1, mem: 32, cmd: 'exec sleep 100000', env: { URL: url }, healthChecks };
   const config = { runtime: 'process', nodes: 1, samples: false, catalog: ['postgres'], apps: ['web.json'] };
   writeFileSync(join(folder, 'web.json'), JSON.stringify(app));
-  writeFileSync(join(folder, 'devcluster.yml'), JSON.stringify(config));
+  writeFileSync(join(folder, 'devcluster.yml'), JSON.stringify({ ...config, ...settings }));
 }
 
 const succeed = <T>(workspace: Workspace, ...args: string[]) => workspace.run(...args, '--json').json<T>();
@@ -59,6 +59,19 @@ describe.skipIf(none)("a catalog entry's password", () => {
     expect(await readAsApp(workspace)).toBe('first');
     await follow(workspace, restored, /^trash restore /);
     expect(await readAsApp(workspace)).toBe('second');
+  });
+
+  it("is checked in a secret that has the entry's IP address", { tags: ['release'] }, async ({ workspace }) => {
+    writeProject(workspace);
+    await succeed(workspace, 'up');
+    const url = new URL((await succeed<{ POSTGRES_URL: string }>(workspace, 'env')).POSTGRES_URL);
+    url.password = 'mistyped';
+    writeFileSync(join(workspace.folder, 'url.txt'), `${url}\n`);
+    writeProject(workspace, '{{secret.db}}', { secrets: { db: { file: 'url.txt' } } });
+    const { code, stderr } = await workspace.run('deploy');
+    expect(stderr).toContain("env.URL (the secret 'db') has a wrong password for /catalog/postgres");
+    expect(stderr).not.toContain('mistyped');
+    expect(code).toBe(2);
   });
 
   it('is the same for commands that add the entry at once', { tags: ['release'] }, async ({

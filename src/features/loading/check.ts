@@ -11,11 +11,12 @@ import type { RenderedDefinitions } from '../definitions/render.ts';
 import { validateDefinitions } from '../definitions/validate.ts';
 import { checkSecrets } from '../preflight/check-secrets.ts';
 import { findProblems } from '../preflight/find-problems.ts';
+import { readLoginEnvironment } from '../preflight/login-environment.ts';
 import type { AppWarning } from '../preflight/types.ts';
 import { assertAgentsSupport } from '../preflight/upstream-agents.ts';
 import { describeUpstreamIssues } from '../preflight/upstream-issues.ts';
 import { assertMarathonCanLaunch } from '../preflight/upstream-marathon.ts';
-import { assertPasswordsMatch } from '../preflight/wrong-passwords.ts';
+import { assertPasswordsMatch, describeSuspectPasswords } from '../preflight/wrong-passwords.ts';
 import type { Destination } from '../targets/destination.ts';
 import { describeLocalDifferences } from './internal/local-differences.ts';
 import { describeUnknownFields } from './internal/unknown-fields.ts';
@@ -52,9 +53,11 @@ export async function checkDefinitions(
       checkWithPreflight(masked, withApps, definitions, () => assertDeployable(masked, withApps, definitions, options)),
     );
     const differences = cluster ? await describeLocalDifferences(cluster, definitions) : [];
+    const loginEnvironment = await readLoginEnvironment(masked, destination, definitions, options.logins ?? new Map());
+    const suspects = loginEnvironment ? describeSuspectPasswords(definitions, loginEnvironment) : [];
     if (cluster?.record.worktreeOf) await warnOfSharedMounts(masked, cluster.record, definitions);
     return maskSecrets(
-      { findings, warnings: [...warnings, ...differences] },
+      { findings, warnings: [...warnings, ...differences, ...suspects] },
       { known: definitions.flatMap(({ shellValues = [] }) => shellValues), onlyKnown: true },
     );
   });
@@ -80,8 +83,9 @@ export async function assertDeployable(
   if (destination.cluster) assertAgentsSupport(destination.cluster.plan, definitions);
   await assertMarathonCanLaunch(destination, definitions);
   await assertNoStrictViolations(destination, definitions);
-  assertPasswordsMatch(definitions, logins, destination.cluster?.record.config.network);
   if (!mayLackSecrets) await checkSecrets(context, destination, definitions);
+  const loginEnvironment = await readLoginEnvironment(context, destination, definitions, logins);
+  if (loginEnvironment) assertPasswordsMatch(definitions, loginEnvironment);
 }
 
 /**

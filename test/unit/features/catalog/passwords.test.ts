@@ -21,7 +21,7 @@ import { prepareEntry } from '../../../../src/features/catalog/prepare.ts';
 import type { EntryLogins } from '../../../../src/features/definitions/catalog-values.ts';
 import { labelShellValues, listTextsFromShell } from '../../../../src/features/definitions/masked-values.ts';
 import { loadDefinitionObjects } from '../../../../src/features/loading/objects.ts';
-import { assertPasswordsMatch } from '../../../../src/features/preflight/wrong-passwords.ts';
+import { assertPasswordsMatch, describeSuspectPasswords } from '../../../../src/features/preflight/wrong-passwords.ts';
 import { omitUnsafePasswords } from '../../../../src/features/snapshots/internal/catalog-entries.ts';
 import { createManifestHeader } from '../../../../src/features/snapshots/internal/manifest.ts';
 
@@ -221,7 +221,22 @@ describe('the placeholders', () => {
 
 describe('the check of passwords', () => {
   const network = { domain: 'mesos', aliases: { 'db.example.com': 'postgres' } };
-  const check = async (fields: object) => assertPasswordsMatch([load(fields)], await loginsWith('right'), network);
+  const listeners = new Map([['127.70.1.1:5432', 'postgres']]);
+  const secrets = new Map([
+    ['url', `postgres://postgres:old@${host}:5432/app`],
+    ['other-url', `postgres://postgres:old@${host}/shop`],
+    ['password', 'old'],
+    ['settings', `db:\n  host: ${host}\n  password: devcluster\n`],
+  ]);
+  const withSecret = (source: string, env: object) => ({ env, secrets: { it: { source } } });
+  const spring = `-Dspring.datasource.url=jdbc:postgresql://${host}/app -Dspring.datasource.password=devcluster`;
+  const redis = 'redis.catalog.marathon.mesos';
+  async function check(fields: object, password = 'right'): Promise<string[]> {
+    const logins = await loginsWith(password);
+    const environment = { logins, network, listeners, nodeAddresses: ['127.70.1.1', '127.70.1.2'], secrets };
+    assertPasswordsMatch([load(fields)], environment);
+    return describeSuspectPasswords([load(fields)], environment).map(({ text }) => text);
+  }
 
   it.each([
     [{ env: { URL: `postgres://postgres:devcluster@${host}:5432/app` } }, 'set env.URL to "{{catalog.postgres.url}}"'],
@@ -250,6 +265,18 @@ describe('the check of passwords', () => {
     ],
     [{ cmd: `PGPASSWORD=old psql -h ${host} -U postgres` }, 'the password in cmd'],
     [{ cmd: 'redis-cli -h redis.catalog.marathon.mesos -a old ping' }, 'the password in cmd'],
+    [{ env: { JAVA_OPTS: `-Xmx1g ${spring}` } }, 'the password in env.JAVA_OPTS'],
+    [{ cmd: `JAVA_OPTS="${spring}" ./start` }, 'the password in cmd'],
+    [{ cmd: undefined, args: ['java', ...spring.split(' ')] }, 'the password in args'],
+    [{ cmd: `serve --db-host=${host} \\\n --db-user=postgres --db-password=old` }, 'the password in cmd'],
+    [{ env: { CACHE: `${redis}:6379,password=old,ssl=false` } }, '{{catalog.redis.password}}'],
+    [{ cmd: `serve --cache ${redis}:6379,password=old` }, '{{catalog.redis.password}}'],
+    [{ env: { URL: 'postgres://postgres:old@127.70.1.1:5432/app' } }, 'the password in env.URL'],
+    [{ env: { DB_HOST: '127.70.1.1', DB_PORT: '5432', DB_PASSWORD: 'devcluster' } }, 'set env.DB_PASSWORD to'],
+    [{ cmd: 'PGPASSWORD=old psql -h 127.70.1.1 -p 5432 -U postgres' }, 'the password in cmd'],
+    [withSecret('url', { URL: { secret: 'it' } }), 'set env.URL to "{{catalog.postgres.url}}"'],
+    [withSecret('other-url', { URL: { secret: 'it' } }), "into the secret 'other-url'"],
+    [withSecret('password', { REDIS_HOST: redis, REDIS_PASSWORD: { secret: 'it' } }), 'set env.REDIS_PASSWORD to'],
   ])('refuses %j', async (fields, edit) => {
     const error = await check(fields).catch((thrown) => thrown);
     expect(error).toMatchObject({ code: 'WRONG_CATALOG_PASSWORD', hint: expect.stringContaining(edit) });
@@ -260,7 +287,7 @@ describe('the check of passwords', () => {
     { env: { URL: `postgres://postgres:right@${host}/app` } },
     { env: { URL: `postgres://reader:theirs@${host}/app` } },
     { env: { URL: 'postgres://postgres:theirs@other.example.com/app' } },
-    { env: { DB_HOST: host, DB_PASSWORD: 'of-an-unknown-user', ADMIN_PASSWORD: 'devcluster' } },
+    { env: { DB_HOST: host, DB_PASSWORD: 'of-an-unknown-user' } },
     { cmd: `psql postgres://postgres:$PASSWORD@${host}/app` },
     { env: { REDIS_HOST: 'redis.catalog.marathon.mesos', S3_SECRET_ACCESS_KEY: 'theirs' } },
     { env: { REDIS_HOST: 'redis.catalog.marathon.mesos', REDIS_AUTH: 'true' } },
@@ -268,5 +295,29 @@ describe('the check of passwords', () => {
     { env: { POSTGRES_USER: 'postgres', POSTGRES_PASSWORD: 'theirs', POSTGRES_DB: 'db.example.com' } },
     { cmd: 'HOST=0.0.0.0; ./migrate password=own; ./serve --redis-host redis.catalog.marathon.mesos' },
     { instances: 0, env: { URL: `postgres://postgres:old@${host}/app` } },
-  ])('accepts %j', (fields) => check(fields));
+    { env: { CACHE: `${redis}:6379,password=right,ssl=false` } },
+    { env: { CACHE: `${redis}:6379,user=reader,password=theirs` } },
+    { env: { URL: 'postgres://postgres:theirs@127.70.1.1:5433/app' } },
+    { env: { JAVA_OPTS: `-Ddb.url=jdbc:postgresql://${host}/app -Ddb.password=right -Dmail.password=devcluster` } },
+    { env: { DB_HOST: host, HOME: '/srv/devcluster', IMAGE: 'devcluster/web' } },
+    { env: { DB_HOST: 'other.example.com', DB_PASSWORD: 'devcluster' } },
+  ])('accepts %j', async (fields) => expect(await check(fields)).toEqual([]));
+
+  it.each(['devcluster', 'a b;c,d=e'])('accepts the right password %s in options', async (password) => {
+    const options = `-Dredis.host=${redis} "-Dredis.password=${password}"`;
+    expect(await check({ env: { JAVA_OPTS: options } }, password)).toEqual([]);
+  });
+
+  it.each([
+    { env: { DB_HOST: host, DB_PASSWORD: 'of-an-unknown-user', ADMIN_PASSWORD: 'devcluster' } },
+    { env: { JAVA_OPTS: `${spring} -Dspring.datasource.username=reader` } },
+    { env: { SETTINGS: JSON.stringify({ server: host, login: ['postgres', 'devcluster'] }) } },
+    { env: { URL: 'postgres://postgres:devcluster@127.70.1.2:5432/app' } },
+    { cmd: `serve ${host} postgres devcluster` },
+    withSecret('settings', { SETTINGS: { secret: 'it' } }),
+  ])('only warns of %j', async (fields) => {
+    const warnings = await check(fields);
+    expect(warnings).toEqual([expect.stringContaining('{{catalog.postgres.password}}')]);
+    expect(warnings[0]).not.toContain('devcluster');
+  });
 });
