@@ -74,6 +74,24 @@ describe.skipIf(none)("a catalog entry's password", () => {
     expect(code).toBe(2);
   });
 
+  it("opens a file's data by the restore's advice if it has shell characters", { tags: ['release'] }, async ({
+    workspace,
+  }) => {
+    const password = `it's $a "b"`;
+    writeProject(workspace, undefined, { catalog: [{ entry: 'postgres', options: { password } }] });
+    await succeed(workspace, 'up');
+    await query(workspace, "create table notes as select 'first'");
+    await succeed(workspace, 'snapshot', 'save', '--file', 'seed.tar');
+    await succeed(workspace, 'down', '--yes');
+
+    writeProject(workspace);
+    await succeed(workspace, 'up');
+    const { stderr } = await workspace.run('snapshot', 'restore', '--file', 'seed.tar');
+    expect(stderr).toContain('catalog add postgres --name postgres --set password=…');
+    await succeed(workspace, 'catalog', 'add', 'postgres', '--name', 'postgres', '--set', `password=${password}`);
+    expect(await readAsApp(workspace)).toBe('first');
+  });
+
   it('is the same for commands that add the entry at once', { tags: ['release'] }, async ({
     workspace,
     cluster: _,

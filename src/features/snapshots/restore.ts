@@ -16,7 +16,6 @@ import { type Restarts, waitForUpdatedApps } from '../recovery/update-logins.ts'
 import { listRemovals } from '../trash/content.ts';
 import { describeEvictions } from '../trash/evictions.ts';
 import { hasData } from '../trash/removals.ts';
-import { omitUnsafePasswords } from './internal/catalog-entries.ts';
 import { type SnapshotReader, withSnapshotFile } from './internal/file.ts';
 import { type AppSelector, planSnapshotRestore, type SnapshotRestorePlan } from './internal/restore-plan.ts';
 import { assertSnapshotFits, type Source, unpackSnapshot } from './internal/unpack.ts';
@@ -59,11 +58,7 @@ export async function restoreSnapshot(
   const earlier = await finishEarlierCommand(session);
   warnOfMissedVolumes(session.context.progress, session.destination.cluster.record);
   return withSnapshotFile(path, async (reader) => {
-    const plan = await planSnapshotRestore(
-      session,
-      isTrusted ? reader.manifest : omitUnsafePasswords(reader.manifest),
-      select,
-    );
+    const plan = await planSnapshotRestore(session, reader.manifest, { select, isTrusted });
     // A test's reset selects apps. It replaces data all the time, so it doesn't warn of evictions.
     const trashBefore = select ? [] : await fetchTrashes(session);
     const { finished, omitted } = hasRestored(earlier, reader, plan)

@@ -2,13 +2,15 @@
 
 import type { AppInfo } from '#protocols/marathon/types';
 import { isPodStatus } from '#protocols/marathon/workload';
+import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
 import type { JournalSwap } from '../../../cluster/state/snapshot-journal.ts';
 import { compareEntryData } from '../../catalog/data-compatibility.ts';
 import { type DataEnvironment, type EntryDataInfo, readEntryDataInfo } from '../../catalog/data-info.ts';
 import { adoptRestoredData } from '../../catalog/data-label.ts';
+import { entryNameOf } from '../../catalog/installed.ts';
 import type { ClusterVolumes, Session } from '../../recovery/session.ts';
-import type { Manifest, SavedApp } from './manifest.ts';
+import type { SavedApp } from './manifest.ts';
 
 const toEnvironment = ({ context, destination }: Session): DataEnvironment => ({
   runtime: destination.cluster.plan.runtime,
@@ -33,6 +35,7 @@ export async function checkEntries(
   session: Session,
   inventory: ClusterVolumes,
   savedApps: readonly SavedApp[],
+  isTrusted: boolean,
 ): Promise<{ labels: JournalSwap['labels']; warnings: string[] }> {
   const labels: JournalSwap['labels'] = {};
   const warnings: string[] = [];
@@ -49,19 +52,28 @@ export async function checkEntries(
       const message = conflicts.map((conflict) => conflict.message).join('\n');
       throw new DevclusterError('conflict', 'SNAPSHOT_INCOMPATIBLE', message, { hint: conflicts[0].hint });
     }
-    const adopted = await adoptRestoredData(app, saved, toEnvironment(session));
+    const safe = isTrusted ? { saved } : omitUnsafePassword(app.id, saved, current);
+    const adopted = await adoptRestoredData(app, safe.saved, toEnvironment(session));
     labels[app.id] = adopted.labels;
-    warnings.push(...comparison.warnings, ...adopted.warnings);
+    warnings.push(...comparison.warnings, ...(safe.warning ? [safe.warning] : adopted.warnings));
   }
   return { labels, warnings };
 }
 
-/** A password may end up in an app's command, so one from somebody else's file must mean nothing to a shell. */
-export function omitUnsafePasswords(manifest: Manifest): Manifest {
-  const apps = manifest.apps.map((app) =>
-    app.entry?.password && !/^\w[\w.+=/@%:,-]*$/.test(app.entry.password)
-      ? { ...app, entry: { ...app.entry, password: '' } }
-      : app,
-  );
-  return { ...manifest, apps };
+/** Matches a password that means nothing to a shell, whether it is quoted or not. */
+const plainPassword = /^[\p{L}\w][\p{L}\w.+=/@%:,!#^-]*$/u;
+
+/**
+ * A placeholder may put a password into a command, also in a later deployment, and no quoting is right for every command.
+ * So one from somebody else's file is only adopted if a shell can't act on it, or if the entry has it already.
+ */
+export function omitUnsafePassword(
+  id: string,
+  saved: EntryDataInfo,
+  current: EntryDataInfo,
+): { saved: EntryDataInfo; warning?: string } {
+  const { password } = saved;
+  if (!password || password === current.password || plainPassword.test(password)) return { saved };
+  const warning = adaptCommands`${id} keeps its password, since the saved one has characters that a shell would act on. If you trust the file, take that password from its manifest.json, and run \`devcluster catalog add ${current.entry} --name ${entryNameOf(id)} --set password=…\`. Until then, the restored data may refuse logins.`;
+  return { saved: { ...saved, password: '' }, warning };
 }

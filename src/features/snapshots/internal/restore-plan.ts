@@ -46,7 +46,7 @@ type SavedInstance = SavedApp['instances'][number];
 export async function planSnapshotRestore(
   session: Session,
   manifest: Manifest,
-  select: AppSelector | undefined,
+  { select, isTrusted }: { select?: AppSelector | undefined; isTrusted: boolean },
 ): Promise<SnapshotRestorePlan> {
   const savedIds = manifest.apps.map(({ id }) => id);
   await waitForOtherDeployments(session, savedIds);
@@ -62,7 +62,7 @@ export async function planSnapshotRestore(
   const notDeployed = selected.map(({ id }) => id).filter((id) => !isDeployed(id));
   if (deployed.length === 0 && !select) throw await createNothingToRestoreError(session, notDeployed, nodes);
 
-  const entries = await checkEntries(session, inventory, deployed);
+  const entries = await checkEntries(session, inventory, deployed, isTrusted);
   const plans = deployed.flatMap((saved) => planAppRestore(saved, findApp(saved.id)) ?? []);
   const notInSnapshot = [...inventory.apps.map(({ id }) => id), ...inventory.unavailable].filter(
     (id) => !savedIds.includes(id),

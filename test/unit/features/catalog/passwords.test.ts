@@ -22,8 +22,7 @@ import type { EntryLogins } from '../../../../src/features/definitions/catalog-v
 import { labelShellValues, listTextsFromShell } from '../../../../src/features/definitions/masked-values.ts';
 import { loadDefinitionObjects } from '../../../../src/features/loading/objects.ts';
 import { assertPasswordsMatch, describeSuspectPasswords } from '../../../../src/features/preflight/wrong-passwords.ts';
-import { omitUnsafePasswords } from '../../../../src/features/snapshots/internal/catalog-entries.ts';
-import { createManifestHeader } from '../../../../src/features/snapshots/internal/manifest.ts';
+import { omitUnsafePassword } from '../../../../src/features/snapshots/internal/catalog-entries.ts';
 
 const docker = { runtime: 'docker', env: {} } as const;
 const fail = () => Promise.reject(new Error('Marathon has no history'));
@@ -153,11 +152,26 @@ it("keeps the data's password in a rollback to a version from before a restore",
   expect(keepDataPassword(app, restored.app)).toEqual(restored.app);
 });
 
-it("adopts no password from somebody else's file that a shell would act on", async () => {
-  const [saved, present] = [await add('redis', ['password=a;reboot']), await add('redis')];
-  const apps = [{ id: '/catalog/redis', running: 1, instances: [], entry: await describeData(saved.app) }];
-  const manifest = omitUnsafePasswords({ ...createManifestHeader({ cluster: 'test' }), apps });
-  expect((await restore(present.app, manifest.apps[0]!.entry!)).password).toBe(present.password);
+describe("a password from somebody else's file", () => {
+  async function restoreFile(password: string, present: AppInfo) {
+    const data = await describeData((await add('postgres', [`password=${password}`])).app);
+    const { saved, warning } = omitUnsafePassword(present.id, data, await describeData(present));
+    return { password: (await restore(present, saved)).password, warning };
+  }
+
+  it.each(['a;b', 'a b', '$(a)', "a'b", 'a\nb', '-a', '#a'])('is left out with a warning if it is %j', async (text) => {
+    const { app, password } = await add('postgres');
+    const warning = expect.stringContaining('catalog add postgres --name postgres --set password=…');
+    expect(await restoreFile(text, app)).toEqual({ password, warning });
+  });
+
+  it('is adopted if a shell leaves it alone', async () => {
+    expect(await restoreFile('Grüße#1!', (await add('postgres')).app)).toEqual({ password: 'Grüße#1!' });
+  });
+
+  it('needs no warning if the entry has it already', async () => {
+    expect(await restoreFile('a;b', (await add('postgres', ['password=a;b'])).app)).toEqual({ password: 'a;b' });
+  });
 });
 
 const host = 'postgres.catalog.marathon.mesos';
