@@ -47,11 +47,21 @@ export async function makePostgresImage(engine: TestEngine): Promise<void> {
   await withArchive([image], layers, (archive) => engine.load(archive));
 }
 
+/** Like the published image's entrypoint, this drops root's rights for the server, and runs other commands as they are. */
+const redisEntrypoint = `#!/bin/sh
+set -e
+[ "$1" = redis-server ] || exec "$@"
+chown -R 999:999 .
+exec setpriv --reuid 999 --regid 999 --clear-groups "$@"
+`;
+
 /** Makes the image in the engine unless it is there. */
 export async function makeRedisImage(engine: TestEngine): Promise<void> {
   const tag = `redis:${standInVersion}`;
   if ((await engine.call('GET', `/images/${tag}/json`)).status === 200) return;
-  const files = [...topLinks(), folder('data'), ...['sh', 'grep', 'redis-server', 'redis-cli'].flatMap(tool)];
-  const image = { tag, layers: ['redis'], config: { Env: ['PATH=/usr/bin:/bin'], WorkingDir: '/data' } };
+  const tools = ['sh', 'grep', 'sed', 'chown', 'setpriv', 'redis-server', 'redis-cli'].flatMap(tool);
+  const files = [...topLinks(), folder('data'), ...tools, script('usr/bin/docker-entrypoint.sh', redisEntrypoint)];
+  const config = { Env: ['PATH=/usr/bin:/bin'], WorkingDir: '/data', Entrypoint: ['docker-entrypoint.sh'] };
+  const image = { tag, layers: ['redis'], config };
   await withArchive([image], { redis: files }, (archive) => engine.load(archive));
 }

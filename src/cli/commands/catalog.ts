@@ -40,6 +40,8 @@ import { confirm } from '../terminal/user-input.ts';
 /** `catalog [list|show|add|remove] [ENTRY]`: manages ready-made apps, such as postgres. */
 export async function run(context: Context<'catalog'>): Promise<number> {
   const action = context.arguments.action ?? 'list';
+  // The title replaces the arguments, which every user of the machine can read.
+  if (context.options.set?.some((setting) => setting.startsWith('password='))) process.title = 'devcluster';
   if (action === 'list') return list(context);
   const entry = context.arguments.entry;
   if (entry === undefined)

@@ -1,13 +1,14 @@
 id: redis
+# The password goes through stdin, since every user of the machine can read a program's arguments, also in a container.
+# The image's entrypoint drops root's rights. Without a password, the protected mode would refuse other hosts.
 args:
-  - redis-server
-  - --port
-  - "{{options.port}}"
-  # Without a password, the protected mode would refuse other hosts.
-  - "{{#if options.password}}--requirepass{{else}}--protected-mode{{/if}}"
-  - "{{#if options.password}}{{options.password}}{{else}}no{{/if}}"
-  - --appendonly
-  - "yes"
+  - sh
+  - -ec
+  - |
+    quoted=$(printf %s "$REDISCLI_AUTH" | sed 's/[\\"]/\\&/g')
+    exec docker-entrypoint.sh redis-server - --port {{options.port}} --appendonly yes{{#unless options.password}} --protected-mode no{{/unless}} <<END
+    requirepass "$quoted"
+    END
 env: { REDISCLI_AUTH: "{{options.password}}" }
 cpus: 0.2
 mem: "{{options.mem}}"

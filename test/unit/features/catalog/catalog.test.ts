@@ -339,7 +339,7 @@ describe('the URL of an entry', () => {
   it('has its password percent-encoded', async () => {
     const { definitions } = await prepare('redis', place(), { settings: ['password=p@ss/1'] });
     expect(definitions.apps[0]).toMatchObject({
-      args: expect.arrayContaining(['p@ss/1']),
+      env: { REDISCLI_AUTH: 'p@ss/1' },
       labels: { 'devcluster.catalog.url': expect.stringContaining('default:p%40ss%2F1@redis') },
     });
   });

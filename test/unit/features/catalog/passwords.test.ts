@@ -63,6 +63,11 @@ describe.each(entries)('the password of %s', (name) => {
     expect(await add(name, [], first.app, true)).toEqual(first);
   });
 
+  it('is in no command, since other users can read its arguments', async () => {
+    const { app, password } = await add(name);
+    expect(JSON.stringify({ ...app, env: {}, labels: {} })).not.toContain(password);
+  });
+
   it('stays that of an earlier release, without any change to the app', async () => {
     const app = await addAsEarlier(name);
     expect(await add(name, [], app, true)).toEqual({ app, warnings: [], password: 'devcluster' });
