@@ -7,7 +7,7 @@ args:
   - |
     quoted=$(printf %s "$REDISCLI_AUTH" | sed 's/[\\"]/\\&/g')
     exec docker-entrypoint.sh redis-server - --port {{options.port}} --appendonly yes{{#unless options.password}} --protected-mode no{{/unless}} <<END
-    requirepass "$quoted"
+    {{#if options.password}}requirepass "$quoted"{{/if}}
     END
 env: { REDISCLI_AUTH: "{{options.password}}" }
 cpus: 0.2

@@ -76,13 +76,14 @@ const passwordSetting =
   /(?<![\w.-])(?:password|pwd|PGPASSWORD|MYSQL_PWD|REDISCLI_AUTH)=["']?((?:(?!,\w+=)[^\s&;"'])+)/i;
 const passwordOption =
   /\bredis-cli\b.*?\s(?:-a|--pass) +["']?([^\s;"']+)|\b(?:mysql|mariadb)\w* (?:.*? )?(?:-p|--password=)["']?([^\s;"']+)/;
-const userSetting = /(?<![\w.])(?:(?:PG)?user(?:name| id)?=|uid=|--user(?:name)? +|(?<!-)-[uU] *)["']?([^\s&;,"']+)/i;
+const userSetting =
+  /(?<![\w.])(?:(?:PG)?user(?:name| id)?=|uid=|--[\w.-]*user(?:name)? +|(?<!-)-[uU] *)["']?([^\s&;,"']+)/i;
 const portSetting = /(?:\b(?:PG)?port[= ]|\s-p +)(\d+)\b/i;
 
 const dotNetAddress = /^(?:host|server|data source)=[^\s;]+(?:; ?[a-z ]+=[^\s;]*)*;?$/i;
 
 /** Matches `NAME=value`, `--name=value` and Java's `-Dname=value`, also within the quoted value of another one. */
-const assignment = /(?<=^|[\s"'])(?:-D|--)?([\w.-]+)=(?=["']?([^\s;"']*))/g;
+const assignment = /(?<=^|[\s"'])(?:-D|--)?([\w.-]+)=(?=\\?["']?([^\s;&)\\"']*))/g;
 
 function findInText(field: string, text: string): Attempt[] {
   const inUrls = [...text.matchAll(loginBeforeHost)].map(([, user, password = '', host = '']) => ({
@@ -91,7 +92,7 @@ function findInText(field: string, text: string): Attempt[] {
     password: decode(password),
   }));
   // Each command of a script has a login of its own.
-  const parts = dotNetAddress.test(text) ? [text] : text.replaceAll('\\\n', ' ').split(/\n|&&|\|\|?|;\s/);
+  const parts = dotNetAddress.test(text) ? [text] : text.replaceAll('\\\n', ' ').split(/\n|&&|&\s|\|\|?|;\s/);
   return [...inUrls, ...parts.flatMap(findInCommand)].map((login) => ({ field, text, ...login }));
 }
 
@@ -102,6 +103,8 @@ function findInCommand(command: string): Login[] {
   const user = userSetting.exec(command)?.[1];
   const settings = Object.fromEntries([...command.matchAll(assignment)].map(([, name, value]) => [name, value]));
   const assigned = Object.keys(settings)
+    // An option such as `--auth` names a method, unlike the variable `REDIS_AUTH`.
+    .filter((name) => !name.endsWith('auth'))
     .flatMap((name) => findInSetting(name, settings) ?? [])
     .map((login) => ({ ...login, user: login.user ?? user }));
   const [setting, ...groups] = passwordSetting.exec(command) ?? passwordOption.exec(command) ?? [];

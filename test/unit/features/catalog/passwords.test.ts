@@ -320,6 +320,13 @@ describe('the check of passwords', () => {
     { env: { JAVA_OPTS: `-Ddb.url=jdbc:postgresql://${host}/app -Ddb.password=right -Dmail.password=devcluster` } },
     { env: { DB_HOST: host, HOME: '/srv/devcluster', IMAGE: 'devcluster/web' } },
     { env: { DB_HOST: 'other.example.com', DB_PASSWORD: 'devcluster' } },
+    { cmd: `x=$(app --redis-host=${redis} --redis-password=right)` },
+    { cmd: `app --redis-host=${redis} --redis-password=right& wait` },
+    { cmd: `sh -c "app --redis-host=${redis} --redis-password=\\"right\\""` },
+    { cmd: `app --redis-host=${redis} --redis-password=right --redis-auth=acl` },
+    { cmd: `app --url=redis://${redis} --auth=none` },
+    { cmd: `app --redis-host=${redis} --redis-username worker --redis-password=own` },
+    { cmd: `b --redis-host=other --redis-password=own & a --redis-host=${redis}` },
   ])('accepts %j', async (fields) => expect(await check(fields)).toEqual([]));
 
   it.each(['devcluster', 'a b;c,d=e'])('accepts the right password %s in options', async (password) => {
