@@ -1,6 +1,6 @@
 /** @module-tag release */
 // The guards against acting on a cluster that the user hasn't meant. unit/cli has their cases that need no cluster.
-import { execFile } from 'node:child_process';
+import { execFile, execSync } from 'node:child_process';
 import { mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect } from 'vitest';
@@ -25,12 +25,25 @@ it("refuses the commands that DEVCLUSTER_NAME leads to another repository's clus
   expect((await run(`deploy -c ${workspace.cluster}`)).code).toBe(0);
 });
 
+it('refuses the second of two repositories that run `up --wait` at once', async ({ workspace }) => {
+  const results = await Promise.all(
+    ['shop', 'blog'].map(async (name) => {
+      const folder = join(workspace.folder, name);
+      await mkdir(folder);
+      await writeFile(join(folder, 'devcluster.yml'), `name: ${workspace.cluster}`);
+      return workspace.with({ folder }).run(...up, '--wait', '--json');
+    }),
+  );
+  expect(results.map(({ stdout }) => JSON.parse(stdout).error?.code).sort()).toEqual(['OTHER_PROJECT', undefined]);
+});
+
 describe('a second clone', () => {
   it('makes `up` and `down` name the folder that the cluster belongs to', async ({ workspace }) => {
     const [first, second] = await Promise.all(
       ['first', 'second'].map(async (name) => {
         const folder = join(workspace.folder, name);
         await mkdir(folder);
+        execSync('git init -q && git remote add origin https://git.example.com/shop', { cwd: folder });
         await writeFile(join(folder, 'devcluster.yml'), `name: ${workspace.cluster}`);
         return workspace.with({ folder, env: { DEVCLUSTER_NAME: '' } });
       }),

@@ -50,7 +50,7 @@ export const errorCodes = {
     NOT_IN_CLUSTER: 'The command needs a component that this cluster was created without.',
     CLUSTER_EXISTS: 'A temporary cluster was to get the name of a cluster that already exists.',
     OTHER_PROJECT:
-      "`DEVCLUSTER_NAME` hides the file's `name`, and selects another repository's cluster. Unset it, or use `-c`.",
+      'The cluster belongs to another repository. Give the project its own `name`, unset `DEVCLUSTER_NAME`, or use `-c`.',
     CLUSTER_DIFFERS:
       "The configuration asks for a change that the existing cluster can't make without losing its data.",
     ISOLATION_DIFFERS:

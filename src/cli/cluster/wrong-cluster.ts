@@ -1,18 +1,15 @@
 /** Warns or refuses before a command changes a cluster that may not be the one that the user means. */
 
-import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
-import { DevclusterError } from '#support/errors';
 import { fallBackTo } from '#support/ignored-errors';
 import { findOwnerFolder, findRemovedOwner, listOtherProjects } from '../../cluster/state/checkouts.ts';
-import { type ClusterRecord, isTemporary } from '../../cluster/state/record.ts';
+import type { ClusterRecord } from '../../cluster/state/record.ts';
 import type { Scope } from '../../config/scope.ts';
-import { isSameRepository } from '../../features/checkout/same-repository.ts';
-import { openHandover } from '../../features/down/handover.ts';
 import type { CommandContext, CommandSpec } from '../table/spec.ts';
 import { resolveScope } from './configuration.ts';
 import { waitForCtrlC } from './countdown.ts';
 import { readRecordIfIntact } from './open-cluster.ts';
+import { assertSameRepository, claimFreeCluster } from './other-repository.ts';
 
 /** A cluster that may not be the one that the user means. */
 export interface NameConflict {
@@ -40,13 +37,18 @@ export function findNameConflict(scope: Scope, record: ClusterRecord | undefined
 }
 
 /** Precedes the commands whose row has `actsOnCluster`. It leaves a wrong target or configuration for the command to report. */
-export async function checkClusterOwner(context: CommandContext, command: CommandSpec): Promise<void> {
+export async function checkClusterOwner(
+  context: CommandContext,
+  command: CommandSpec,
+  startsTasks: boolean,
+): Promise<void> {
   if ('findTarget' in context && (await context.targetChoice.isInEffect().catch(fallBackTo(true)))) return;
   const scope = await resolveScope(context).catch(fallBackTo(undefined));
   if (!scope) return;
   const record = await readRecordIfIntact(context, scope.cluster);
   if (command.relaysStderr && record && (await isScriptedInSecondClone(context, record))) return;
-  warnOfOtherProject(context, scope, record);
+  await warnOfOtherProject(context, scope, record);
+  if (startsTasks && record) await claimFreeCluster(context, scope, record);
 }
 
 /** Whether a script uses this project's own cluster, which was set up from another checkout. */
@@ -62,36 +64,20 @@ export async function isScriptedInSecondClone(context: CommandContext, record: C
 /**
  * Warns before a command changes the cluster of another project, or of a removed worktree.
  * @returns the conflict, if any
- * @throws DevclusterError conflict if DEVCLUSTER_NAME leads from the project's own cluster to that of another repository
+ * @throws DevclusterError conflict if the cluster belongs to another repository
  */
-export function warnOfOtherProject(
+export async function warnOfOtherProject(
   context: CommandContext,
   scope: Scope,
   record: ClusterRecord | undefined,
-): NameConflict | undefined {
-  assertSameRepository(context, scope, record);
+): Promise<NameConflict | undefined> {
+  await assertSameRepository(context, scope, record);
   warnOfRemovedOwner(context, scope, record);
   if (record && scope.file === undefined) warnInOtherRepository(context, scope, record);
   const conflict = findNameConflict(scope, record);
   if (!conflict?.isOfOtherProject) return undefined;
   context.progress.warn(conflict.warning);
   return conflict;
-}
-
-/**
- * `run` and the library set the variable on purpose, so a temporary cluster may be used from any folder. A
- * removed cluster still has an owner while its secrets wait for the next `up`.
- */
-function assertSameRepository({ env }: CommandContext, scope: Scope, record: ClusterRecord | undefined): void {
-  const { cluster, hiddenName, projectFolder } = scope;
-  if (!hiddenName || !projectFolder || (record && isTemporary(record))) return;
-  const ownerFolder = record ? findOwnerFolder(record) : openHandover(env, cluster).read().projectFolder;
-  if (!ownerFolder || !existsSync(ownerFolder) || isSameRepository(projectFolder, ownerFolder)) return;
-  const message = `DEVCLUSTER_NAME selects '${cluster}', which belongs to the project in ${ownerFolder}`;
-  throw new DevclusterError('conflict', 'OTHER_PROJECT', message, {
-    hint: `Run \`unset DEVCLUSTER_NAME\` to use this project's cluster '${hiddenName}', or add \`-c ${cluster}\` to change '${cluster}'.`,
-    details: { cluster },
-  });
 }
 
 /** A repository without a configuration file is a project too, and has the default name. */

@@ -32,7 +32,7 @@ async function removeOne(context: DownContext & { scope: Scope }): Promise<numbe
   const { cluster: name, isClusterNamed: isNamed } = scope;
   const [project, record] = await Promise.all([resolveProjectName(context), readRecordIfIntact(context, name)]);
   // A variable that hides the file's name is worth a warning here even if the cluster is no other project's.
-  const hiddenName = warnOfOtherProject(context, scope, record) ? undefined : findNameConflict(scope, record);
+  const hiddenName = (await warnOfOtherProject(context, scope, record)) ? undefined : findNameConflict(scope, record);
   if (hiddenName) context.progress.warn(hiddenName.warning);
   const checkouts = isPlanned(record) ? record : openHandover(context.env, name).read();
   const otherProjects = isNamed ? [] : listOtherProjects(checkouts, scope, context.cwd);

@@ -13,6 +13,7 @@ import { configSources } from '../cluster/configuration.ts';
 import { shouldWaitForCtrlC } from '../cluster/countdown.ts';
 import { findFormerClusters, warnOfFormerClusters } from '../cluster/former-clusters.ts';
 import { readRecordIfIntact, toClusterContext } from '../cluster/open-cluster.ts';
+import { assertSameRepository } from '../cluster/other-repository.ts';
 import { warnOfOutdatedApps } from '../cluster/outdated-apps.ts';
 import { loadConfigOrRecorded } from '../cluster/recorded-configuration.ts';
 import { waitBeforeChangingOtherProject, warnOfOtherProject } from '../cluster/wrong-cluster.ts';
@@ -46,13 +47,14 @@ export async function startAndReport(command: Context<'up'>, stepOptions: StepOp
   const { scope } = loaded;
   const context = { ...command, scope };
   const record = await readRecordIfIntact(context, scope.cluster);
-  const conflict = warnOfOtherProject(context, scope, record);
+  const conflict = await warnOfOtherProject(context, scope, record);
   if (conflict && shouldWaitForCtrlC(context)) await waitBeforeChangingOtherProject(context, conflict);
   const formerClusters = await findFormerClusters(context, record);
   const result = await bringUp(context, {
     ...toBringUpOptions(context, loaded),
     selection,
     firstAttempt,
+    assertMayChange: (latest) => assertSameRepository(context, scope, latest),
   }).catch(async (error: unknown) => {
     await warnOfFormerClusters(context, formerClusters, error);
     throw error;

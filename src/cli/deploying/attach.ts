@@ -7,6 +7,7 @@ import { inspectCluster } from '../../cluster/status.ts';
 import { settingRows } from '../../config/settings.ts';
 import { resolveScope } from '../cluster/configuration.ts';
 import { type CliCluster, openCluster } from '../cluster/open-cluster.ts';
+import { claimFreeCluster } from '../cluster/other-repository.ts';
 import { warnOfOtherProject } from '../cluster/wrong-cluster.ts';
 import type { Context } from '../commands.ts';
 import { settingValues } from '../table/setting-options.ts';
@@ -19,7 +20,9 @@ export async function attachToCluster(
   assertNoSettings(context);
   const cluster = await openCluster(context);
   const { record, runtime, plan } = cluster;
-  warnOfOtherProject(context, await resolveScope(context), record);
+  const scope = await resolveScope(context);
+  await warnOfOtherProject(context, scope, record);
+  await claimFreeCluster(context, scope, record);
   if (record.phase === 'stopped')
     throw new DevclusterError('missing', 'CLUSTER_STOPPED', `The cluster '${plan.name}' is stopped`, {
       hint: adaptCommands('Run `devcluster start` first.'),

@@ -47,6 +47,7 @@ export async function prepareRun(context: ClusterContext, options: UpOptions): P
   const startedMs = performance.now();
   const storedRecord = await readRecordAfterRemoval(context, loaded.config.name);
   assertSameOwner(storedRecord, owner);
+  await options.assertMayChange?.(storedRecord);
   const daemonMismatch = await assertInCurrentDaemon(context, storedRecord);
 
   const config = applyStoredOverrides(loaded, storedRecord);

@@ -1,3 +1,4 @@
+import { execSync } from 'node:child_process';
 import { rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -20,6 +21,8 @@ const blocking = { name: 'test', network: { blocked: ['db.example'] } };
 /** A project with the folder `clone` beside it, and with `empty`, which has no configuration. */
 async function createClones(raw: RawConfig = { name: 'test', nodes: 1 }) {
   const project = await createProject({ 'devcluster.yml': raw, '../clone/devcluster.yml': raw, '../empty/x': '' });
+  for (const cwd of [project.cwd, join(project.cwd, '../clone')])
+    execSync('git init -q && git remote add origin https://git.example.com/shop', { cwd });
   const at = (path: string) => join(project.cwd, '..', path);
   return { project, at };
 }

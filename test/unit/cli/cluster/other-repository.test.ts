@@ -1,0 +1,115 @@
+import { execSync } from 'node:child_process';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { createRecordStore } from '../../../../src/cluster/state/record.ts';
+import { openHandover } from '../../../../src/features/down/handover.ts';
+import { createProject } from '../recorded-cluster.ts';
+import { runCommand, stubCluster } from '../stubbed-cluster.ts';
+
+const commit = 'git add . && git -c user.name=a -c user.email=a@example.com commit -qm';
+
+/** Creates the repositories `shop` and `blog`, which both select the cluster that `shop` has set up. */
+async function createRepositories(script = 'true') {
+  const project = await createProject({ '../blog/devcluster.yml': { name: 'test' } });
+  const at = (name: string) => join(project.cwd, '..', name);
+  await stubCluster(project, {});
+  for (const name of ['shop', 'blog']) execSync(`git init -q && ${commit} ${name}`, { cwd: at(name) });
+  execSync(script, { cwd: at('.'), stdio: 'pipe' });
+  const records = createRecordStore(project.env);
+  return {
+    at,
+    records,
+    env: project.env,
+    setUpFrom: async (...names: string[]) => {
+      const configFolders = names.map(at);
+      const configFolder = configFolders.at(-1);
+      const configFile = configFolder && join(configFolder, 'devcluster.yml');
+      await records.write({ ...(await records.read('test'))!, configFolders, configFolder, configFile });
+    },
+    findRefusal: async (folder: string, line = 'restart-app /web') => {
+      const { error } = JSON.parse(
+        (await runCommand({ ...project, cwd: at(folder) }, [...line.split(' '), '--json'])).stdout,
+      );
+      return error?.code === 'OTHER_PROJECT' ? `${error.message}\n${error.hint}` : undefined;
+    },
+  };
+}
+
+it.each(['up', 'deploy', 'down --yes', 'remove /web --yes'])(
+  'refuses `%s`, and says which name to add',
+  async (line) => {
+    const { at, findRefusal } = await createRepositories();
+    expect(await findRefusal('blog', line)).toBe(
+      `The cluster 'test' belongs to the project in ${at('shop')}\n` +
+        "To give this project its own cluster, set `name: blog` in devcluster.yml, or add `-c test` to change 'test'.",
+    );
+  },
+);
+
+it('proposes a name that no cluster has', async () => {
+  const { findRefusal } = await createRepositories('mv blog test');
+  expect(await findRefusal('test')).toContain('`name: test-2`');
+});
+
+it('accepts another repository that names the cluster with -c', async () => {
+  const { findRefusal } = await createRepositories();
+  expect(await findRefusal('blog', 'restart-app /web -c test')).toBeUndefined();
+});
+
+const setOrigins = (own: string, other: string) =>
+  `git -C shop remote add origin ${own} && git -C blog remote add origin ${other}`;
+
+it.each([
+  ['a clone', 'rm -rf blog && git clone -q shop blog', false],
+  ['a worktree', 'rm -rf blog && git -C shop worktree add -q ../blog', false],
+  ['a clone by another protocol', setOrigins('git@example.com:a/b.git', 'https://me:token@example.com/a/b'), false],
+  ['a clone by another port', setOrigins('ssh://git@example.com:2222/a/b.git', 'https://example.com/a/b/'), false],
+  ['another repository of that server', setOrigins('git@example.com:a/b.git', 'git@example.com:a/c.git'), true],
+  ['a project outside git', 'rm -rf blog/.git', true],
+  ['any project once the owner is gone', 'rm -rf shop', false],
+])('decides on %s', async (_, script, isRefused) => {
+  const { findRefusal } = await createRepositories(script);
+  expect((await findRefusal('blog')) !== undefined).toBe(isRefused);
+});
+
+it.each([
+  ['another repository', 'true', true],
+  ['a folder outside git', 'rm -rf blog/.git', false],
+  ['a repository, if the file of the cluster is outside git', 'rm -rf shop/.git', false],
+])('without a file, decides on %s', async (_, script, isRefused) => {
+  const { env, findRefusal } = await createRepositories(`rm blog/devcluster.yml && ${script}`);
+  Object.assign(env, { DEVCLUSTER_NAME: 'test' });
+  const advice = expect.stringMatching(/unset DEVCLUSTER_NAME and run `devcluster init -c blog`/);
+  expect(await findRefusal('blog')).toEqual(isRefused ? advice : undefined);
+});
+
+it('keeps the owner after the clone of the latest `up` was deleted', async () => {
+  const { at, setUpFrom, findRefusal } = await createRepositories();
+  await setUpFrom('shop', 'deleted');
+  expect(await findRefusal('blog')).toContain(at('shop'));
+});
+
+it('gives a cluster that two repositories have set up to the later one', async () => {
+  const { at, setUpFrom, findRefusal } = await createRepositories();
+  await setUpFrom('shop', 'blog');
+  expect([await findRefusal('blog'), await findRefusal('shop')]).toEqual([
+    undefined,
+    expect.stringContaining(at('blog')),
+  ]);
+});
+
+it('gives a free cluster to the first project that starts tasks in it', async () => {
+  const { at, setUpFrom, findRefusal } = await createRepositories();
+  await setUpFrom();
+  expect([await findRefusal('blog'), await findRefusal('shop')]).toEqual([
+    undefined,
+    expect.stringContaining(at('blog')),
+  ]);
+});
+
+it('keeps the owner of a removed cluster whose data waits for the next `up`', async () => {
+  const { at, env, records, findRefusal } = await createRepositories();
+  await records.remove('test');
+  await openHandover(env, 'test').write({ projectFolder: at('shop'), snapshot: 'down-1' });
+  expect(await findRefusal('blog', 'up')).toContain(at('shop'));
+});
