@@ -2,6 +2,7 @@ import { posix } from 'node:path';
 import { lostTimeMetric } from '#protocols/devcluster/control';
 import { missingDockerMarker } from '#protocols/devcluster/markers';
 import { encodeServerSettings } from '#protocols/devcluster/server-settings';
+import { nameOwnVolume } from '#protocols/docker/own-volume-settings';
 import { defaultAgentFolder } from '#protocols/mesos/agent-folder';
 import { formatRanges, mergeRanges } from '#protocols/mesos/ranges';
 import { adaptCommands } from '#support/command-lines';
@@ -33,6 +34,7 @@ import {
 } from './docker-names.ts';
 import { chooseDockerCliImage, dockerCliPath } from './image-sets.ts';
 import { mesosPath } from './mesos-master.ts';
+import { locateOwnFolders, ownFoldersVolume } from './own-folders.ts';
 import { routerVariables } from './router.ts';
 import { locateTaskSecrets } from './sidecar.ts';
 import { selectTimingSettings } from './timing.ts';
@@ -168,11 +170,17 @@ function dockerVariables(context: ComponentContext): Record<string, string> {
 }
 
 /** An agent's folder that `work_dir` has moved out of the node's data has a volume of its own. */
-function mapFoldersToVolumes({ config, node, nodeAllocation: { dataDir } }: ComponentContext): Record<string, string> {
+function mapFoldersToVolumes({
+  config,
+  node,
+  nodeAllocation: { dataDir },
+  ownVolumes,
+}: ComponentContext): Record<string, string> {
   const agentDir = locateAgentFolder(config, 'docker', dataDir);
   return {
     [dataDir]: volumeName(config.name, node.name),
     ...(!`${agentDir}/`.startsWith(`${dataDir}/`) && { [agentDir]: agentVolumeName(config.name, node.name, agentDir) }),
+    ...(ownVolumes && { [locateOwnFolders(config.name, dataDir)]: nameOwnVolume(config.name, ownFoldersVolume) }),
   };
 }
 

@@ -300,6 +300,18 @@ export interface RuntimeOptions {
   progress?: Progress;
 }
 
+/** What is at a path that a task mounts. @internal */
+export interface HostPathInfo {
+  isFolder: boolean;
+  /** `UID:GID`, as containers see them. */
+  owner?: string | undefined;
+}
+
+/** A host folder of which a temporary cluster has its own, with the same owner. @internal */
+export interface OwnFolder extends Pick<HostPathInfo, 'owner'> {
+  path: string;
+}
+
 /** The operations that only a cluster in Docker has. */
 export interface DockerFeatures {
   /** Finds out which daemon has a cluster. */
@@ -323,6 +335,16 @@ export interface DockerFeatures {
    * @internal
    */
   createOwnVolume(cluster: string, name: string): Promise<void>;
+  /**
+   * Looks a path up on the daemon's machine. The result is undefined if tasks can't find it there.
+   * @internal
+   */
+  inspectHostPath(cluster: string, path: string): Promise<HostPathInfo | undefined>;
+  /**
+   * Creates the folders that a temporary cluster has in place of the host's, unless they exist.
+   * @internal
+   */
+  createOwnFolders(cluster: string, folders: readonly OwnFolder[]): Promise<void>;
   /** Whether tasks can join a network of this name. */
   hasNetwork(name: string): Promise<boolean>;
   /**

@@ -1,4 +1,4 @@
-// Lists what an app or pod mounts from outside its cluster. The definition needn't have been validated.
+// Lists and replaces what an app or pod mounts from outside its cluster. The definition needn't have been validated.
 import { posix } from 'node:path';
 import { parseDockerParameters } from '#protocols/docker/parameters';
 import type { ContainerRequest } from '#protocols/docker/request';
@@ -39,6 +39,48 @@ export function listContainerPaths(definition: RawDefinition): string[] {
     ...Mounts.map(({ Target }) => Target),
     ...Object.keys({ ...Tmpfs, ...Volumes }),
   ].filter((path): path is string => typeof path === 'string' && path.startsWith('/'));
+}
+
+/**
+ * Replaces the host paths that an app or pod mounts.
+ * @param replace receives a path as `listMounts` has it, and returns undefined to keep it
+ */
+export function replaceHostPaths<D extends RawDefinition>(
+  definition: D,
+  replace: (path: string) => string | undefined,
+): D {
+  const replacePath = (path: unknown) => toHostMount(path, true).map(({ source }) => replace(source))[0];
+  const replaceField = (list: unknown[], field: string, change: (item: Record<string, unknown>) => unknown) =>
+    list.map((item) => {
+      const value = isObject(item) && change(item);
+      return value ? { ...item, [field]: value } : item;
+    });
+  const { container, volumes } = definition;
+  const docker = Array.isArray(container?.docker?.parameters) && {
+    ...container.docker,
+    parameters: replaceField(container.docker.parameters, 'value', (each) => replaceParameterPath(each, replacePath)),
+  };
+  const appVolumes =
+    Array.isArray(container?.volumes) &&
+    replaceField(container.volumes, 'hostPath', ({ hostPath }) => replacePath(hostPath));
+  return {
+    ...definition,
+    ...(Array.isArray(volumes) && { volumes: replaceField(volumes, 'host', ({ host }) => replacePath(host)) }),
+    ...((docker || appVolumes) && {
+      container: { ...container, ...(docker && { docker }), ...(appVolumes && { volumes: appVolumes }) },
+    }),
+  };
+}
+
+/** Returns the value of a Docker parameter with its host path replaced, or undefined if it has none. */
+function replaceParameterPath(
+  { key, value }: Record<string, unknown>,
+  replace: (path: string) => string | undefined,
+): string | undefined {
+  if (typeof value !== 'string') return undefined;
+  const replaceMatch = (path: string) => replace(path) ?? path;
+  if (key === 'mount') return value.replace(/(?<=(?:^|,)(?:source|src)=)[^,]+/, replaceMatch);
+  return key === 'volume' || key === 'v' ? value.replace(/^[^:]+(?=:)/, replaceMatch) : undefined;
 }
 
 /** Whether a mount names a Docker volume, of which a temporary cluster has its own. */

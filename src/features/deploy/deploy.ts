@@ -68,7 +68,7 @@ async function planLoaded(
   unfilled: DesiredFiles,
 ): Promise<PlannedDeployment> {
   const run = await steps.withLogins(steps.withOneReading(planRun));
-  const loaded = await steps.fillInCatalog(run, unfilled);
+  const loaded = await steps.replaceHostFolders(run, await steps.fillInCatalog(run, unfilled));
   const found = await steps.validateWithPreflight(run, loaded);
   await steps.warnOfProjectMistakes(run, loaded);
   const planned = await steps.planActions(run, loaded);

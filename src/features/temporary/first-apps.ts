@@ -46,10 +46,10 @@ export async function deployFirstApps(
   const destination = createClusterDestination(context, cluster);
   const desired = await project.fillIn(clusterValuesOf(destination));
   onLoaded(desired.definitions);
-  if (configFile) await warnOfSharedMounts(context, cluster.record, desired.definitions);
   const record = context.testFiles && openDeployedInputs(context, plan.name);
   const deployedInputs = await record?.read();
   const planned = await planProject(context, destination, project, desired, { deployedInputs, isForTests: true });
+  if (configFile) await warnOfSharedMounts(context, cluster.record, planned.definitions);
   let inputs = new Map<string, string>();
   const recordInputs = async ({ batches, changes }: PlannedDeployment) => {
     const steps = batches.flatMap((batch) => batch.steps);

@@ -1,10 +1,12 @@
 import { availableParallelism } from 'node:os';
 import type Docker from 'dockerode';
+import { nameOwnVolume } from '#protocols/docker/own-volume-settings';
 import { describeOwnVolume } from '#protocols/docker/own-volumes';
 import { settleAll } from '#support/async/promises';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
 import { nodeContainerName } from '../../components/docker-names.ts';
+import { ownFoldersVolume } from '../../components/own-folders.ts';
 import type { Allocation, ClusterPlan, NodePlan, UnitPlan } from '../../topology/types.ts';
 import { releaseAllocation } from '../allocation/reserve.ts';
 import { nodeEnvironment } from '../node-environment.ts';
@@ -125,6 +127,13 @@ export function createDockerRuntime(options: RuntimeOptions): Runtime {
 
 function createFeatures(runtimeState: DockerRuntimeState, env: RuntimeOptions['env']): DockerFeatures {
   const { engine, paths } = runtimeState;
+  const createOwnVolume = async (cluster: string, name: string) => {
+    await engine.with((docker) => docker.createVolume(describeOwnVolume(cluster, paths.cluster(cluster).folder, name)));
+  };
+  const describeProbe = async (cluster: string) => ({
+    cluster,
+    image: await embeddedImage(runtimeState, { existing: { name: cluster } }),
+  });
   return {
     daemons: createDaemons(runtimeState, env),
     async readAgentVolumes(cluster, read, signal, isSelected = () => true) {
@@ -135,10 +144,17 @@ function createFeatures(runtimeState: DockerRuntimeState, env: RuntimeOptions['e
     },
     missingParts: (plan) => engine.with((docker) => findMissingParts(docker, plan)),
     seesFolder: (plan, folder) => engine.with((docker) => canMountFolder(docker, plan, folder)),
-    async createOwnVolume(cluster, name) {
-      await engine.with((docker) =>
-        docker.createVolume(describeOwnVolume(cluster, paths.cluster(cluster).folder, name)),
-      );
+    createOwnVolume,
+    async inspectHostPath(cluster, path) {
+      const { inspectHostPath } = await import('./own-folders.ts');
+      const probe = await describeProbe(cluster);
+      return engine.with((docker) => inspectHostPath(docker, probe, path));
+    },
+    async createOwnFolders(cluster, folders) {
+      const { createOwnFolders } = await import('./own-folders.ts');
+      await createOwnVolume(cluster, ownFoldersVolume);
+      const probe = { ...(await describeProbe(cluster)), volume: nameOwnVolume(cluster, ownFoldersVolume) };
+      await engine.with((docker) => createOwnFolders(docker, probe, folders));
     },
     hasNetwork: (name) => engine.with(async (docker) => (await findNetworks(docker, name)).length > 0),
     sidecarConnections: createSidecarConnections(engine),

@@ -188,6 +188,8 @@ export function fakeDockerRuntime(features: Partial<DockerFeatures> = {}): FakeR
     inspectPorts: async () => undefined,
     readAccessProblems: async () => ({}),
     async createOwnVolume() {},
+    inspectHostPath: async () => undefined,
+    async createOwnFolders() {},
     async openPorts() {},
     async ensureRouter() {},
     async updateRouter() {},

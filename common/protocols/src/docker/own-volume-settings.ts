@@ -5,3 +5,6 @@ export interface OwnVolumeSettings {
   /** The node's volume, whose label has the folder of the cluster's record. */
   nodeVolume: string;
 }
+
+/** @internal */
+export const nameOwnVolume = (cluster: string, name: string): string => `devcluster-${cluster}.volume.${name}`;

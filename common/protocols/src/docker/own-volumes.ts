@@ -5,7 +5,7 @@
  */
 import { dockerLabels } from '../devcluster/docker-labels.ts';
 import { callEngine, type EngineConnection, ignoreNotFound } from './engine.ts';
-import type { OwnVolumeSettings } from './own-volume-settings.ts';
+import { nameOwnVolume, type OwnVolumeSettings } from './own-volume-settings.ts';
 import type { Mount } from './request.ts';
 
 /** The fields of a container's `HostConfig` that name volumes. The docker command sends null for an empty list. */
@@ -27,8 +27,6 @@ export function describeOwnVolume(cluster: string, folder: string | undefined, n
   const Labels: Record<string, string> = { [dockerLabels.cluster]: cluster, [dockerLabels.kind]: 'volume' };
   return { Name: nameOwnVolume(cluster, name), Labels: folder ? { ...Labels, [dockerLabels.folder]: folder } : Labels };
 }
-
-const nameOwnVolume = (cluster: string, name: string): string => `devcluster-${cluster}.volume.${name}`;
 
 /** Creates the cluster's own volumes that a container needs. @returns the fields with those volumes */
 export async function useOwnVolumes<Fields extends VolumeFields>(

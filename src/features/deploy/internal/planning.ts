@@ -5,6 +5,7 @@ import { countDesiredInstances } from '#protocols/marathon/workload';
 import { messageOf } from '#support/errors';
 import { folderContains } from '#support/files/links';
 import { fetchWorkloads } from '../../../clients/workloads.ts';
+import { isTemporary } from '../../../cluster/state/record.ts';
 import { fillInLogins, readLogins } from '../../catalog/logins.ts';
 import type { OperationContext } from '../../context.ts';
 import { allApps } from '../../definitions/definition.ts';
@@ -34,6 +35,7 @@ import { type PlannedFiles, planFiles } from '../plan-files.ts';
 import type { PlannedChange, PlannedDeployment, PlanOptions } from '../types.ts';
 import { warnOfUnmountedVolumes } from './image-volumes.ts';
 import { isolateRejections, omitFailed } from './isolate-rejections.ts';
+import { useOwnFolders } from './own-folders.ts';
 import { listSteps, readOrderFacts } from './plan-steps.ts';
 import { checkBeforePush } from './push-images.ts';
 
@@ -105,6 +107,16 @@ export async function fillInCatalog({ destination, options }: PlanRun, loaded: D
     const filled = await attemptFile(isolation, file.source, async () => fillInLogins(file, logins, target));
     if (filled) definitions.push(filled);
   }
+  return { ...loaded, definitions };
+}
+
+/** Replaces the host folders that the project's apps could change from a temporary cluster. */
+export async function replaceHostFolders(run: PlanRun, loaded: DesiredFiles): Promise<DesiredFiles> {
+  const { cluster } = run.destination;
+  if (!cluster || !isTemporary(cluster.record)) return loaded;
+  const definitions = await withMaskedOutput(run.context, loaded.definitions, (context) =>
+    useOwnFolders({ ...run, context, cluster }, loaded.definitions),
+  );
   return { ...loaded, definitions };
 }
 

@@ -1,5 +1,7 @@
 import { existsSync } from 'node:fs';
+import { nameOwnVolume } from '#protocols/docker/own-volume-settings';
 import { ownUserName } from '#support/processes/user';
+import { ownFoldersVolume } from '../../../components/own-folders.ts';
 import { allApps, type Definitions } from '../../definitions/definition.ts';
 import { listObjects } from '../../definitions/shape.ts';
 import type { AppWarning } from '../../preflight/types.ts';
@@ -52,7 +54,8 @@ async function describeHostPaths(
         app: id,
         text: `${id} won't find your files: the Docker engine can't see ${path}, since it is on another machine or doesn't share that folder`,
       };
-    return plan.portForwarder?.isTunneled && !plan.portForwarder.hasLocalDaemon
+    const isOwnFolder = path.includes(nameOwnVolume(plan.name, ownFoldersVolume));
+    return plan.portForwarder?.isTunneled && !plan.portForwarder.hasLocalDaemon && !isOwnFolder
       ? { app: id, text: `${id} mounts ${path} of the Docker daemon's machine, which may differ from that path here` }
       : [];
   });

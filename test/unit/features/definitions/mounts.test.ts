@@ -5,6 +5,7 @@ import {
   listMounts,
   listWritableMounts,
   type MountSource,
+  replaceHostPaths,
 } from '../../../../src/features/definitions/mounts.ts';
 
 const hostPath = (source: string): MountSource => ({ kind: 'hostPath', source });
@@ -84,4 +85,28 @@ it('names each kind of mount', () => {
     'the Docker volume db',
     'the volumes of the container store',
   ]);
+});
+
+describe('replaceHostPaths', () => {
+  const replace = (path: string) => (path === '/srv/db' ? '/own/db' : undefined);
+
+  it.each([
+    ['v', '/srv/db/:/srv/db:z', '/own/db:/srv/db:z'],
+    ['volume', '/srv/db:/data', '/own/db:/data'],
+    ['volume', '/srv/db', '/srv/db'],
+    ['volume', '/srv/other:/srv/db', '/srv/other:/srv/db'],
+    ['mount', 'type=bind,dst=/srv/db,src=/srv/db', 'type=bind,dst=/srv/db,src=/own/db'],
+    ['mount', 'source=/srv/db,target=/data,type=bind', 'source=/own/db,target=/data,type=bind'],
+    ['label', '/srv/db:x', '/srv/db:x'],
+  ])('turns the parameter %s=%s into %s', (key, value, expected) => {
+    expect(replaceHostPaths(withParameter(key, value), replace)).toStrictEqual(withParameter(key, expected));
+  });
+
+  it('replaces the volumes of apps and pods, and keeps invalid ones', () => {
+    const create = (path: string) => ({
+      container: { volumes: [{ hostPath: path }, { hostPath: 'data' }, null] },
+      volumes: [{ host: path }, { name: 'scratch' }],
+    });
+    expect(replaceHostPaths(create('/srv/./db'), replace)).toStrictEqual(create('/own/db'));
+  });
 });

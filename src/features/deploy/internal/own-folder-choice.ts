@@ -1,0 +1,36 @@
+// Decides which host folders a temporary cluster replaces by its own.
+import { folderContains } from '#support/files/links';
+
+/** An app's mount of a host path outside the checkout. */
+export interface HostMount {
+  app: string;
+  /** The path as the definition has it. */
+  source: string;
+  /** The same path with its links resolved. */
+  path: string;
+  /** Whether one of the project's apps can write to it. */
+  isProjectWriter: boolean;
+}
+
+/** The files of these folders are the kernel's, and a program that mounts one needs the real one. */
+export function isKernelPath(path: string): boolean {
+  return /^\/(proc|sys|dev(?!\/shm(\/|$)))(\/|$)/.test(path);
+}
+
+/**
+ * Selects the writers, and the mounts that must see what those write. A reader of an enclosing folder isn't selected.
+ * @param ownFolders the folders that earlier deployments have replaced
+ */
+export function selectOwnMounts(mounts: readonly HostMount[], ownFolders: readonly string[]): HostMount[] {
+  const written = [...ownFolders, ...mounts.filter((mount) => mount.isProjectWriter).map(({ path }) => path)];
+  return mounts.filter(({ path }) => written.some((folder) => folderContains(folder, path)));
+}
+
+/** Returns one line for each folder that no earlier deployment has replaced. */
+export function describeNewFolders(mounts: readonly HostMount[], ownFolders: readonly string[]): string[] {
+  const writers = mounts.filter(({ isProjectWriter, path }) => isProjectWriter && !ownFolders.includes(path));
+  return [...Map.groupBy(writers, ({ path }) => path).values()].map((group) => {
+    const apps = [...new Set(group.map(({ app }) => app))].join(' and ');
+    return `This temporary cluster gives ${apps} an empty folder in place of ${group[0]!.source}, so that tests can't change your files. Mount it as RO to share it.`;
+  });
+}
