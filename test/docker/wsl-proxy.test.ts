@@ -116,3 +116,24 @@ it.skipIf(none)('an existing cluster keeps its mounts, and commands warn of them
   await expect.poll(async () => (await workspace.spawn('exec', plain.id, '--', 'ls', 'data')).stdout).toBe('note\n');
   expect((await workspace.run('down')).stderr).toContain(warning);
 });
+
+it.skipIf(none)("a temporary cluster's own host folder is in its volume", { tags: ['release'] }, async () => {
+  const workspace = await createWslWorkspace({ apiVersion: '1.45' });
+  const volumes = [{ containerPath: '/data', hostPath: `${workspace.folder}-uploads`, mode: 'RW' }];
+  const app = { ...database, container: { ...database.container, volumes } };
+  await writeFile(join(workspace.folder, 'db.json'), JSON.stringify(app));
+  await writeFile(join(workspace.folder, 'devcluster.yml'), 'nodes: 1\napps: [db.json]\n');
+  const readMounts = 'docker inspect -f "{{json .Mounts}}" $(docker ps -q -f "volume=$0")';
+  const volume = `devcluster-${workspace.cluster}.volume._host-folders`;
+  const { stdout, stderr } = await workspace.spawn(
+    'run',
+    '-c',
+    workspace.cluster,
+    '--',
+    'sh',
+    '-c',
+    readMounts,
+    volume,
+  );
+  expect(stdout, stderr).toContain(`"Name":"${volume}"`);
+});

@@ -30,7 +30,7 @@ export function selectOwnMounts(mounts: readonly HostMount[], ownFolders: readon
 export function describeNewFolders(mounts: readonly HostMount[], ownFolders: readonly string[]): string[] {
   const writers = mounts.filter(({ isProjectWriter, path }) => isProjectWriter && !ownFolders.includes(path));
   return [...Map.groupBy(writers, ({ path }) => path).values()].map((group) => {
-    const apps = [...new Set(group.map(({ app }) => app))].join(' and ');
+    const apps = [...new Set(group.map(({ app }) => app))].join(', ');
     return `This temporary cluster gives ${apps} an empty folder in place of ${group[0]!.source}, so that tests can't change your files. Mount it as RO to share it.`;
   });
 }

@@ -77,7 +77,7 @@ it("gives the writer's folder to later readers of it or of a subfolder, and name
   await deploy(writers);
   const readers = [app('/same', 'uploads', 'RO'), app('/below', 'uploads/small', 'RO'), app('/above', '.', 'RO')];
   expect(await deploy(file('apps/cdn.json', ...readers))).toEqual([own('uploads'), own('uploads/small'), at('.')]);
-  expect(warnings).toEqual([expect.stringContaining(`/web and /worker an empty folder in place of ${at('uploads')},`)]);
+  expect(warnings).toEqual([expect.stringContaining(`/web, /worker an empty folder in place of ${at('uploads')},`)]);
 });
 
 it("shares the folders of a test's own files and objects", async () => {
