@@ -7,7 +7,6 @@ import { removeTree } from '#support/files/remove-tree';
 import { runSteps } from '#support/steps/run-steps';
 import { type ClusterContext, connectToCluster } from './context.ts';
 import { assertInCurrentDaemon, type DaemonMismatch, findDaemonMismatch } from './daemon/mismatch.ts';
-import { findOtherJobError } from './daemon/other-job.ts';
 import { uninstallResolver } from './dns/system-resolver.ts';
 import { loadDockerFeatures } from './docker-features.ts';
 import { withClusterLock } from './state/lock.ts';
@@ -21,6 +20,8 @@ export interface DownOptions {
   keepData: boolean;
   /** Whether to wait for another command that is changing the cluster. */
   wait: boolean;
+  /** Whether the user has named the cluster for deletion, so that it needn't be provably this state folder's. */
+  isNamed?: boolean;
   /** Is called once the cluster is locked, to confirm a removal that was decided earlier. */
   onlyIf?: () => Promise<boolean>;
   /** Is called once the cluster is locked, before its data is deleted. It may save the data, or have it kept. */
@@ -49,10 +50,13 @@ async function removeLockedCluster(context: ClusterContext, name: string, option
   const hasFolder = (await records.names()).includes(name);
   const { record, isDamaged } = await readRecordForRemoval(context, name, options);
   // Parts may still exist, if a process was killed before it wrote a record, or somebody removed the record.
-  if (!hasFolder && !record) return removeEverywhere(context, name, await offerDataToCaller(context, record, options));
+  if (!hasFolder && !record) {
+    const keepData = await offerDataToCaller(context, record, options);
+    return removeEverywhere(context, name, { ...options, keepData });
+  }
   const mismatch = await assertInCurrentDaemon(context, record);
-  if (record && (await isLeftToOtherJob(context, record))) {
-    // The runtime then only removes what this state folder has. The plan would lead the caller to the other job's nodes.
+  if (record?.runtime === 'docker' && (await isLeftToOtherOwner(context, name, options))) {
+    // The runtime then only removes what this state folder has. The plan would lead the caller to the other owner's nodes.
     if (!(await offerDataToCaller(context, record.owner && record, options)))
       await removeCluster(context, name, record, options);
     return false;
@@ -105,14 +109,15 @@ async function offerDataToCaller(
   return true;
 }
 
-/** Whether Docker's cluster of this name belongs to another job, which may still need it. The user is told of that. */
-async function isLeftToOtherJob(
+/** Whether Docker's cluster of this name is or may be somebody else's. The user is told of that. */
+async function isLeftToOtherOwner(
   context: ClusterContext,
-  cluster: Pick<ClusterRecord, 'name' | 'runtime'>,
+  name: string,
+  { isNamed = false }: DownOptions,
 ): Promise<boolean> {
-  const error = await findOtherJobError(context, cluster);
-  if (error) context.progress.note(`${error.message}, so it is left alone. ${error.hint}`);
-  return error !== undefined;
+  const note = await (await loadDockerFeatures(context)).daemons.describeOtherOwner(name, isNamed);
+  if (note) context.progress.note(note);
+  return note !== undefined;
 }
 
 function hasLocalNodes({ records }: ClusterContext, name: string): boolean {
@@ -140,8 +145,12 @@ async function removeCluster(
     const { removeKeepingData } = await import('./nodes/stop-nodes.ts');
     await removeKeepingData(context, record);
   } else if (record)
-    await (await context.runtime(record.runtime)).remove(name, { keepData: options.keepData, graceMs });
-  else await removeEverywhere(context, name, options.keepData);
+    await (await context.runtime(record.runtime)).remove(name, {
+      keepData: options.keepData,
+      graceMs,
+      isNamed: options.isNamed,
+    });
+  else await removeEverywhere(context, name, options);
   await removeTree(records.paths.cluster(name).interceptDir);
   removePartialSnapshot(records.paths, name);
   if (!options.keepData) await records.remove(name);
@@ -152,15 +161,16 @@ async function removeCluster(
  * Without a record, the cluster's runtime is unknown, so the cluster is removed from both runtimes.
  * @returns whether Docker had containers or data to remove
  */
-async function removeEverywhere(context: ClusterContext, name: string, keepData: boolean): Promise<boolean> {
+async function removeEverywhere(context: ClusterContext, name: string, options: DownOptions): Promise<boolean> {
+  const { keepData, isNamed } = options;
   // Without a plan, the tasks' own times are unknown.
   const graceMs = keepData ? appGraceMs : undefined;
   await (await context.runtime('process')).remove(name, { keepData, graceMs });
   const docker = await context.detectDocker();
-  if (!docker?.available || (await isLeftToOtherJob(context, { name, runtime: 'docker' }))) return false;
+  if (!docker?.available || (await isLeftToOtherOwner(context, name, options))) return false;
   const runtime = await context.runtime('docker');
   const { containers, volumes } = await (await loadDockerFeatures(context)).daemons.fetchContent(name);
-  await runtime.remove(name, { keepData, graceMs });
+  await runtime.remove(name, { keepData, graceMs, isNamed });
   return containers.length > 0 || (volumes.length > 0 && !keepData);
 }
 

@@ -44,6 +44,11 @@ export function takeoverLockName(cluster: string): string {
   return `devcluster-${cluster}.takeover`;
 }
 
+/** The empty volume that shows which state folder owns the cluster. */
+export function ownerMarkName(cluster: string, ownerId: string): string {
+  return `devcluster-${cluster}.owner.${ownerId}`;
+}
+
 /** The empty volume that marks a named network as needed by the cluster. */
 export function networkClaimName(cluster: string, network: string): string {
   return `devcluster-${cluster}.network.${network}`;

@@ -208,16 +208,12 @@ export interface FoundCluster {
   parts: string;
   /** Whether it has Docker volumes, in which its nodes keep their data. */
   hasVolumes?: boolean;
-  /** Whether another job has started it, and isn't known to have ended. */
+  /** Whether it is or may be somebody else's. */
   mayBeInUse?: boolean;
-  /** Who may be using it, and how to remove it if nobody does, as the end of a note. @internal */
+  /** Says whose it may be, and how to remove it. @internal */
   useNote?: string;
-  /** Whether another job has started it for a test or a `run`, and hasn't kept its data. @internal */
-  isTemporary?: boolean;
-  /** The ids of other jobs' claims on it. @internal */
-  otherClaims?: readonly string[];
-  /** The name of a container that may have its record, although its job seems to have ended. @internal */
-  recordHolder?: string;
+  /** Identifies the other job that has started it for a test or a `run`, if that job has ended. @internal */
+  endedTest?: string;
 }
 
 export interface RemovalOptions {
@@ -225,8 +221,8 @@ export interface RemovalOptions {
   graceMs?: number | undefined;
   /** Says where the data lies that is to be kept. */
   plan?: ClusterPlan | undefined;
-  /** A cleanup lists the claims of other jobs that it has judged. For any further claim, the cluster stays. @internal */
-  judgedClaims?: readonly string[] | undefined;
+  /** Whether the user has named the cluster for deletion, so that it needn't be provably this state folder's. @internal */
+  isNamed?: boolean | undefined;
 }
 
 /** The parts of an existing cluster that are gone. */
@@ -286,6 +282,11 @@ export interface DockerDaemons {
   readonly remote?: RemoteDaemon | undefined;
   /** Returns an error if the daemon's cluster of this name belongs to another job, which may still need it. */
   findOtherJobError(cluster: string): Promise<DevclusterError | undefined>;
+  /**
+   * Returns a note if a removal leaves the daemon's cluster of this name alone, because it is or may be somebody else's.
+   * @internal
+   */
+  describeOtherOwner(cluster: string, isNamed: boolean): Promise<string | undefined>;
   /** Lists what the current daemon has of a cluster. */
   fetchContent(cluster: string): Promise<DaemonContent>;
   probeOther(daemon: DockerDaemon, cluster: string, signal: AbortSignal): Promise<OtherDaemon>;

@@ -372,18 +372,44 @@ it.skipIf(none)('one of two jobs that start at once gets the cluster, and keeps 
   expect((await pipeline.workspace.remains()).sort()).toEqual(kept);
 });
 
-it.skipIf(none)("a job leaves alone a cluster of the daemon's machine with its state path and name", async () => {
+it.skipIf(none)("jobs leave alone a cluster of the daemon's machine with their state path and name", async () => {
   const pipeline = await openPipeline({ 'devcluster.yml': { ...settings, runtime: 'docker' } });
   const { workspace } = pipeline;
   await workspace.run('up', '--runtime', 'docker', '--nodes', '1', '--no-samples', '--json').json();
   const before = await listRunningContainers(workspace.cluster);
-  const { shell } = await pipeline.startJob();
-  const run = (...args: string[]) =>
-    shell.run('env', `XDG_STATE_HOME=${workspace.stateHome}`, 'node', '/package/bin/devcluster.js', ...args, '--json');
-  expect(JSON.parse((await run('up')).stdout).error).toMatchObject({ code: 'NAME_IN_USE' });
-  for (const command of ['down', 'prune']) await run(command, '--yes').json();
+  for (const network of [undefined, 'host'] as const) {
+    const { shell } = await pipeline.startJob(0, network);
+    const run = (...args: string[]) =>
+      shell.run('env', `XDG_STATE_HOME=${workspace.stateHome}`, 'node', '/package/bin/devcluster.js', ...args);
+    for (const command of ['down', 'prune']) {
+      const { code, stderr } = await run(command, '--yes');
+      expect(await listRunningContainers(workspace.cluster), `${command} in ${network}`).toEqual(before);
+      expect([code, stderr]).toEqual([0, expect.stringMatching(/daemon's own machine.*docker volume rm/s)]);
+    }
+    expect(JSON.parse((await run('up', '--json')).stdout).error).toMatchObject({ code: 'NAME_IN_USE' });
+  }
   expect(await listRunningContainers(workspace.cluster)).toEqual(before);
 });
+
+it.skipIf(none)(
+  'a rebuilt container keeps its cluster despite `prune` and `down`, until `up` takes it back',
+  async () => {
+    const pipeline = await openPipeline({ 'devcluster.yml': { ...settings, runtime: 'docker' } });
+    const { cluster } = pipeline.workspace;
+    const [former, rebuilt] = await Promise.all([pipeline.startJob(), pipeline.startJob()]);
+    await former.devcluster.run('up', '--json').json();
+    await former.remove();
+    const before = await listRunningContainers(cluster);
+    for (const command of ['prune', 'down']) {
+      const { stderr } = await rebuilt.devcluster.run(command, '--yes');
+      expect(await listRunningContainers(cluster), command).toEqual(before);
+      expect(stderr).toContain(`down -c ${cluster} --yes`);
+    }
+    await rebuilt.devcluster.run('up', '--json').json();
+    await rebuilt.devcluster.run('down', '--yes', '--json').json();
+    expect(await listClusterObjects(cluster)).toEqual([]);
+  },
+);
 
 it.skipIf(none)(
   'a job whose user has no home keeps its records in the temporary folder',

@@ -21,13 +21,15 @@ export interface Job {
   openShellAs(uid: number): Shell;
   /** Ends the container as a cancelled job does, without time to clean up. */
   kill(): Promise<void>;
+  /** Removes the container, as “Rebuild Container” does. */
+  remove(): Promise<void>;
 }
 
 /** The jobs of a pipeline have the same project, cluster name and state path, but each has its own state folder. */
 export interface Pipeline {
   /** Inspects the pipeline's cluster from the daemon's machine. */
   workspace: DockerWorkspace;
-  startJob(uid?: number): Promise<Job>;
+  startJob(uid?: number, network?: 'host'): Promise<Job>;
   /** Removes the jobs, and all clusters that they have left. */
   close(): Promise<void>;
 }
@@ -39,7 +41,7 @@ export async function createPipeline(files: Record<string, unknown>): Promise<Pi
   await writeFiles(project, files);
   await execa('docker', ['network', 'create', name]);
   const options = [
-    ...['--detach', '--init', `--network=${name}`, `--label=${name}`, `--group-add=${(await stat(socketPath)).gid}`],
+    ...['--detach', '--init', `--label=${name}`, `--group-add=${(await stat(socketPath)).gid}`],
     ...[`--volume=${socketPath}:/var/run/docker.sock`, `--volume=${packageFolder}:/package:ro`],
     // With the same file of Node.js, the jobs use the image of the nodes that the engine already has.
     `--volume=${process.execPath}:/usr/local/bin/node:ro`,
@@ -49,8 +51,8 @@ export async function createPipeline(files: Record<string, unknown>): Promise<Pi
   ];
   return {
     workspace,
-    async startJob(uid = 0) {
-      const { stdout: id } = await execa('docker', ['run', `--user=${uid}:${uid}`, ...options]);
+    async startJob(uid = 0, network: string = name) {
+      const { stdout: id } = await execa('docker', ['run', `--user=${uid}:${uid}`, `--network=${network}`, ...options]);
       const shell = createPrefixedShell(['docker', 'exec', id]);
       const [{ json }] = await Promise.all([
         testEngine.call<Inspected>('GET', `/containers/${id}/json`),
@@ -59,11 +61,12 @@ export async function createPipeline(files: Record<string, unknown>): Promise<Pi
         execa('docker', ['exec', '--user=0', id, 'ln', '-s', imagePaths.perl, '/usr/bin/perl']),
       ]);
       return {
-        address: json.NetworkSettings.Networks[name]!.IPAddress,
+        address: json.NetworkSettings.Networks[network]!.IPAddress,
         devcluster: createPrefixedShell(['docker', 'exec', id, 'node', '/package/bin/devcluster.js']),
         shell,
         openShellAs: (other) => createPrefixedShell(['docker', 'exec', `--user=${other}:${other}`, id]),
         kill: async () => void (await execa('docker', ['kill', id])),
+        remove: async () => void (await execa('docker', ['rm', '--force', id])),
       };
     },
     async close() {

@@ -162,7 +162,7 @@ describe.skipIf(none)('a daemon on another machine', () => {
 
     const { stderr } = await other.run('prune', '--yes');
     expect(stderr).toContain(`'${cluster}' is left alone`);
-    expect(stderr).toContain(`down -c ${cluster} --yes\``);
+    expect(stderr).toContain(`down -c ${cluster} --yes`);
     expect((await pingMarathon(job)).status).toBe(200);
 
     await other.run('down', '-c', cluster, '--yes', '--json').json();

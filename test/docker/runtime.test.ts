@@ -358,20 +358,18 @@ describe.skipIf(none)("a cluster in Docker that can't be created", () => {
     expect(await workspace.remains()).toEqual([]);
   });
 
-  it("is removed by prune if its record was lost, unlike another user's", async () => {
+  it('is removed only by name if its state folder was lost', async () => {
     await workspace.spawn('up', '--nodes', '1', '--no-samples', '--json').json();
-    onTestFinished(async () => void (await workspace.run('prune', '--yes')));
+    onTestFinished(async () => void (await workspace.run('down', '-c', workspace.cluster, '--yes')));
     await rm(join(workspace.stateHome, 'devcluster'), { recursive: true });
     const elsewhere = await workspace
       .with({ env: { XDG_STATE_HOME: join(workspace.folder, 'other') } })
       .spawn('prune', '--yes', '--json');
     expect(JSON.parse(elsewhere.stdout)).toEqual({ removed: [], failed: [] });
-    expect(await workspace.remains()).not.toEqual([]);
-    const { code, stderr } = await workspace.spawn('prune');
-    expect(code).toBe(2);
-    expect(stderr).toContain(
-      `${workspace.cluster}: its record is gone, but not 3 running containers, 1 network, 2 volumes`,
-    );
+    const before = (await workspace.remains()).sort();
+    for (const command of ['prune', 'down'])
+      expect((await workspace.run(command, '--yes')).stderr).toContain(`down -c ${workspace.cluster} --yes`);
+    expect((await workspace.remains()).sort()).toEqual(before);
     const guest = {
       Image: tinyImage,
       Cmd: ['/bin/sleep', '1000'],
@@ -380,9 +378,8 @@ describe.skipIf(none)("a cluster in Docker that can't be created", () => {
     const { json } = await testEngine.call<{ Id: string }>('POST', '/containers/create', guest);
     deleteAfterTest(`/containers/${json.Id}?force=1`);
     await testEngine.call('POST', `/containers/${json.Id}/start`);
-    expect(await workspace.spawn('prune', '--yes', '--json').json()).toEqual({
-      removed: [workspace.cluster],
-      failed: [],
+    expect(await workspace.run('down', '-c', workspace.cluster, '--yes', '--json').json()).toMatchObject({
+      removed: true,
     });
     expect(await workspace.remains()).toEqual([]);
     expect((await testEngine.call('DELETE', `/containers/${json.Id}?force=1`)).status, 'a guest in its network').toBe(

@@ -116,6 +116,7 @@ async function remove(
     ...request,
     keepsData,
     isConfirmed: globals.yes === true,
+    isNamedAlone: globals.cluster !== undefined,
     wait: options.wait === true,
     describeWayBack: (saved) => [begun, ...describeWayBack(saved, option)].join('\n'),
   });

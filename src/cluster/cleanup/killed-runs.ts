@@ -3,8 +3,8 @@ import { fallBackTo } from '#support/ignored-errors';
 import { noProgress } from '#support/logging/progress';
 import type { ClusterContext } from '../context.ts';
 import { type DaemonMismatch, formatMismatch } from '../daemon/mismatch.ts';
+import { down } from '../down.ts';
 import { probeOwner } from '../state/owner.ts';
-import { removeLeftover } from './remove-leftover.ts';
 
 /**
  * Removes the temporary clusters whose owner was killed together with its reaper, as when a CI job is cancelled. The
@@ -23,7 +23,7 @@ async function removeIfAbandoned(context: ClusterContext, name: string, wait: bo
   const onLeftBehind = (mismatch: DaemonMismatch) => context.progress.warn(formatMismatch(mismatch));
   const options = { keepData: false, wait, onlyIf, onLeftBehind };
   try {
-    if (await removeLeftover({ ...context, progress: noProgress }, name, options))
+    if (await down({ ...context, progress: noProgress }, name, options))
       context.progress.note(`Removed the cluster '${name}', which an earlier run left behind`);
   } catch (error) {
     if (context.signal.aborted || (error instanceof DevclusterError && error.code === 'CLUSTER_LOCKED')) return;

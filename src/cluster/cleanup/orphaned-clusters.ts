@@ -2,17 +2,16 @@ import { isDeepStrictEqual } from 'node:util';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError, messageOf } from '#support/errors';
 import { fallBackTo } from '#support/ignored-errors';
-import { isInDevContainer } from '#support/processes/variables';
 import type { FoundCluster } from '../../runtime/types.ts';
 import type { ClusterContext } from '../context.ts';
 import { readLocalNodes } from '../data/inventory.ts';
 import { createSecretStore } from '../data/secret-store.ts';
 import { mayHaveVolumes } from '../data/stored-data.ts';
 import { mayHaveUnrecordedData } from '../data/unrecorded-data.ts';
+import { down } from '../down.ts';
 import { findClusterLockHolder } from '../state/lock.ts';
 import { probeOwner } from '../state/owner.ts';
 import type { ClusterRecord } from '../state/record.ts';
-import { removeLeftover } from './remove-leftover.ts';
 
 /** A cluster that nobody uses any more. */
 export interface OrphanedCluster {
@@ -21,8 +20,8 @@ export interface OrphanedCluster {
   why: string;
   /** The kind of volumes that a removal deletes. */
   data: 'none' | 'persistent volumes' | 'Docker volumes';
-  /** Tells the cluster from a later one of its name: the id of its record, and the ids of other jobs' claims on it. */
-  identity: { recordId: string | undefined; claims: readonly string[] };
+  /** Tells the cluster from a later one of its name: the id of its record, and the ended job that has started it. */
+  identity: { recordId: string | undefined; endedTest: string | undefined };
 }
 
 type OrphanReason = Pick<OrphanedCluster, 'why'> & { record?: ClusterRecord; isDamaged?: boolean };
@@ -30,12 +29,12 @@ type OrphanReason = Pick<OrphanedCluster, 'why'> & { record?: ClusterRecord; isD
 /**
  * Finds the clusters that crashed commands and tests left behind: those that were never ready, whose record is missing
  * or damaged, or whose test has ended. It skips clusters with data that `up` could bring back, and those that a command
- * is changing right now. It never looks at clusters of other state folders, such as other users'.
+ * is changing right now. Of other state folders' clusters, it only finds the temporary ones of ended CI jobs.
  */
 export async function findOrphanedClusters(context: ClusterContext): Promise<OrphanedCluster[]> {
   // The runtimes are listed first. A new cluster gets its record before any parts, so it can't look orphaned.
   const found = await findClustersInRuntimes(context);
-  for (const { name, useNote } of found) if (useNote) context.progress.note(`'${name}' is left alone: ${useNote}`);
+  for (const { useNote } of found) if (useNote) context.progress.note(useNote);
   const inRuntimes = found.filter(isUnused);
   const namesWithFolder = await context.records.names();
   const orphans = await Promise.all(
@@ -51,7 +50,7 @@ export async function findOrphanedClusters(context: ClusterContext): Promise<Orp
 export async function findClustersOfEndedJobs(context: ClusterContext): Promise<OrphanedCluster[]> {
   const inRuntimes = (await findClustersInRuntimes(context)).filter(isUnused);
   const namesWithFolder = await context.records.names();
-  const candidates = inRuntimes.filter(isTemporary).filter(({ name }) => !namesWithFolder.includes(name));
+  const candidates = inRuntimes.filter(({ name, endedTest }) => endedTest && !namesWithFolder.includes(name));
   const orphans = await Promise.all(
     candidates.map(({ name }) => judgeCluster(context, name, inRuntimes, namesWithFolder)),
   );
@@ -65,9 +64,7 @@ async function judgeCluster(
   inRuntimes: readonly FoundCluster[],
   namesWithFolder: readonly string[],
 ): Promise<OrphanedCluster | undefined> {
-  const found = inRuntimes.filter((cluster) => cluster.name === name);
-  const held = await findHeldCluster(context, found);
-  const foundParts = found.filter((cluster) => cluster !== held);
+  const foundParts = inRuntimes.filter((cluster) => cluster.name === name);
   const hasFolder = namesWithFolder.includes(name);
   if (!hasFolder && foundParts.length === 0) return undefined;
   const reason: OrphanReason | undefined = hasFolder
@@ -75,15 +72,15 @@ async function judgeCluster(
     : { why: `its record is gone, but not ${foundParts.map(({ parts }) => parts).join(', ')}` };
   if (!reason) return undefined;
   const { why, record } = reason;
-  const claims = foundParts.flatMap(({ otherClaims = [] }) => otherClaims);
-  // A rebuilt dev container finds the claim of its former self, which looks like that of an ended CI job.
-  const isOfEndedJob = claims.length > 0 && (foundParts.some(isTemporary) || !isInDevContainer(context.env));
+  const endedTest = foundParts.find((cluster) => cluster.endedTest)?.endedTest;
+  // An ended job's cluster says nothing about the data in a folder of the same name.
+  const isOfEndedJob = endedTest !== undefined && !hasFolder;
   if (!record?.owner && !isOfEndedJob && (await mayHaveRecoverableData(context, name, record))) {
     context.progress.note(describeRecoverableCluster(name, reason));
     return undefined;
   }
   const data = await findVolumeKind(context, name, foundParts);
-  return { name, why, data, identity: { recordId: record?.id, claims } };
+  return { name, why, data, identity: { recordId: record?.id, endedTest } };
 }
 
 /** Without a record, `down` can't save a snapshot. It then keeps the data, and removes a record that would stop `up`. */
@@ -110,19 +107,6 @@ async function mayHaveRecoverableData(
   return record?.hasData === true || hasSecrets || mayHaveUnrecordedData(context, name);
 }
 
-/** Finds Docker's cluster if it has data and belongs to a container that still exists, such as a stopped dev container. */
-async function findHeldCluster(
-  context: ClusterContext,
-  found: readonly FoundCluster[],
-): Promise<FoundCluster | undefined> {
-  const cluster = found.find(({ recordHolder }) => recordHolder !== undefined);
-  if (!cluster || !(await mayHaveUnrecordedData(context, cluster.name))) return undefined;
-  context.progress.note(
-    `'${cluster.name}' is left alone: it has data, and the container ${cluster.recordHolder} may still use it.`,
-  );
-  return cluster;
-}
-
 /** Formats a line that says why the cluster would be removed, and what happens to its data. */
 export function describeOrphanedCluster({ name, why, data }: OrphanedCluster): string {
   const effects = {
@@ -146,12 +130,7 @@ export async function removeOrphanedCluster(
     isOrphaned = latest?.data === data && isDeepStrictEqual(latest.identity, identity);
     return isOrphaned;
   };
-  await removeLeftover(context, name, {
-    keepData: false,
-    wait: false,
-    onlyIf,
-    judgedClaims: identity.claims,
-  });
+  await down(context, name, { keepData: false, wait: false, onlyIf });
   return isOrphaned;
 }
 
@@ -167,9 +146,7 @@ async function findClustersInRuntimes(context: ClusterContext, name?: string): P
   return clusters;
 }
 
-/** Another CI job's cluster is only unused if that job is known to have ended. */
 const isUnused = ({ mayBeInUse }: FoundCluster): boolean => !mayBeInUse;
-const isTemporary = (cluster: FoundCluster): boolean => cluster.isTemporary === true;
 
 async function findOrphanReason(context: ClusterContext, name: string): Promise<OrphanReason | undefined> {
   try {

@@ -3,8 +3,8 @@ import { DevclusterError, messageOf } from '#support/errors';
 import { removeAbandonedTickets } from '#support/files/lock';
 import type { ClusterContext } from '../context.ts';
 import { mayHaveUnrecordedData } from '../data/unrecorded-data.ts';
+import { down } from '../down.ts';
 import { type ClusterOwner, probeOwner } from '../state/owner.ts';
-import { removeLeftover } from './remove-leftover.ts';
 
 export interface PrunedClusters {
   removed: string[];
@@ -39,7 +39,7 @@ export async function pruneTemporaryClusters(
           return isSameCluster;
         };
         // `up` holds the lock from the start, so a cluster without a record and with a free lock is abandoned.
-        await removeLeftover(context, name, { keepData: false, wait: record !== undefined, onlyIf });
+        await down(context, name, { keepData: false, wait: record !== undefined, onlyIf });
         if (isSameCluster) result.removed.push(name);
       } catch (error) {
         if (error instanceof DevclusterError && error.code === 'CLUSTER_LOCKED') return;

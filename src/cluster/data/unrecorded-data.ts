@@ -2,14 +2,13 @@
 
 import { fallBackTo } from '#support/ignored-errors';
 import type { ClusterContext } from '../context.ts';
-import { findOtherJobError } from '../daemon/other-job.ts';
 import { loadDockerFeatures } from '../docker-features.ts';
 import { readDockerNode, readLocalNodes } from './inventory.ts';
 import { mayGetFiles, mayHaveTrash, mayHaveVolumes, type NodeData } from './stored-data.ts';
 
 /**
  * Whether the cluster's local nodes or its Docker volumes may hold an app's files, in a persistent volume or in the trash.
- * Docker doesn't count if it is unavailable, or if its cluster is left to another job.
+ * Docker doesn't count if it is unavailable, or if its cluster may be somebody else's.
  * @throws only the signal's reason
  */
 export async function mayHaveUnrecordedData(context: ClusterContext, name: string): Promise<boolean> {
@@ -31,6 +30,8 @@ function mayHoldData(nodes: readonly NodeData[]): boolean {
 
 async function readDockerNodes(context: ClusterContext, name: string): Promise<NodeData[]> {
   const docker = await context.detectDocker();
-  if (!docker?.available || (await findOtherJobError(context, { name, runtime: 'docker' }))) return [];
-  return (await loadDockerFeatures(context)).readAgentVolumes(name, readDockerNode, context.signal);
+  if (!docker?.available) return [];
+  const features = await loadDockerFeatures(context);
+  if (await features.daemons.describeOtherOwner(name, false)) return [];
+  return features.readAgentVolumes(name, readDockerNode, context.signal);
 }

@@ -52,7 +52,7 @@ export async function prepareFallback(run: UpRun, error: unknown): Promise<Clust
   await (await context.runtime('docker'))
     .remove(record.name, { keepData: false })
     .catch(() =>
-      context.progress.warn(adaptCommands('something may be left in Docker, which `devcluster prune` removes')),
+      context.progress.warn(adaptCommands('something may be left in Docker, which `devcluster prune` finds')),
     );
   await context.records.remove(record.name);
   const advice =

@@ -30,6 +30,8 @@ export interface DownRequest {
   isShared: boolean;
   /** Whether -c or --all has selected the cluster, which the way back then does too. */
   isNamed: boolean;
+  /** Whether -c itself has named the cluster. With --yes, that deletes a cluster whose owner is unknown. */
+  isNamedAlone?: boolean;
   /** Whether to wait for another command that is changing the cluster. */
   wait: boolean;
   readSecretSources?: ReadSecretSources | undefined;
@@ -76,6 +78,7 @@ export async function runDown(
   };
   const removing = down(clusters, name, {
     keepData: keepsData,
+    isNamed: request.isNamedAlone === true && request.isConfirmed && !keepsData,
     wait,
     beforeDeletingData,
     onLeftBehind: (mismatch) => Object.assign(removal, { leftBehind: mismatch }),

@@ -22,10 +22,8 @@ import type {
   TaskSandbox,
 } from '../types.ts';
 import { listDockerAccessNotes } from './access-notes.ts';
-import { isHostCluster } from './ci-jobs/host-clusters.ts';
 import { removeClustersOfKilledJobs } from './ci-jobs/killed-jobs.ts';
-import { createHostClusterError, findOtherJobError } from './ci-jobs/other-jobs.ts';
-import { removeUnlessHeld } from './ci-jobs/removal.ts';
+import { createHostClusterError, describeLeftCluster, findOtherJobError } from './ci-jobs/other-jobs.ts';
 import { findClustersInDocker } from './clusters.ts';
 import { containerName, isHost, unitVariable } from './container-specs.ts';
 import { advanceClock, controlService } from './control.ts';
@@ -47,6 +45,9 @@ import { closeIdlePorts, readAccessProblems } from './network/port-forwarder.ts'
 import { canForwardPorts } from './network/probe.ts';
 import { fetchListInForce, inspectRouter } from './network/router.ts';
 import { readVolumeFile } from './node-files.ts';
+import { findOwner } from './ownership/find-owner.ts';
+import { mayDelete } from './ownership/judge.ts';
+import { removeOwnCluster } from './ownership/removal.ts';
 import { inspectClusterPorts, openClusterPorts } from './ports.ts';
 import { reserveInDocker } from './reserve.ts';
 import { putSecrets, readUnhashedFiles } from './secrets.ts';
@@ -192,8 +193,12 @@ function createDaemons({ engine, paths }: DockerRuntimeState, env: RuntimeOption
     remote: describeRemoteDaemon(engine.endpoint, env),
     async findOtherJobError(cluster) {
       const { folder } = paths.cluster(cluster);
-      if (await isHostCluster(engine, cluster, folder)) return createHostClusterError(cluster);
+      if ((await findOwner(engine, cluster, folder)) === 'host') return createHostClusterError(cluster);
       return engine.with((docker) => findOtherJobError(docker, cluster, folder));
+    },
+    async describeOtherOwner(cluster, isNamed) {
+      const owner = await findOwner(engine, cluster, paths.cluster(cluster).folder);
+      return mayDelete(owner, isNamed) ? undefined : describeLeftCluster(cluster, owner);
     },
     fetchContent: (cluster) => engine.with((docker) => fetchDaemonContent(docker, cluster, env)),
     probeOther: (daemon, cluster, signal) => probeOtherDaemon(daemon, cluster, { env, signal }),
@@ -220,7 +225,7 @@ async function reserve(
 
 async function remove({ engine, paths }: DockerRuntimeState, cluster: string, options: RemovalOptions): Promise<void> {
   const { folder } = paths.cluster(cluster);
-  await engine.with((docker) => removeUnlessHeld(docker, cluster, { ...options, folder }));
+  await removeOwnCluster(engine, cluster, { ...options, folder });
   await endTunnel(folder);
   // A cluster with kept data keeps its ports and addresses: an agent can't return with other task ports.
   if (!options.keepData) releaseAllocation(paths.cluster(cluster));

@@ -31,6 +31,7 @@ import { waitForReleasedPorts } from './network/released-ports.ts';
 import { areOnLoopbackDevice, upstreamResolvers } from './network/resolvers.ts';
 import { chooseServicePorts } from './network/service-ports.ts';
 import { findEnclosingRoute, formatSubnet, type HostRoute, type Subnet } from './network/subnets.ts';
+import { markAsOwn } from './ownership/mark.ts';
 import {
   adaptRoute,
   decideRoute,
@@ -254,7 +255,7 @@ async function createNetworkAndVolumes(
   });
   const volumes = nodes.map(({ name }) => ensureNodeVolume(docker, { cluster, folder }, name, subpaths));
   const ports = forwarded ? [ensureForwarderVolume(docker, { cluster, folder })] : [];
-  await settleAll<unknown>([network, ...volumes, ...ports]);
+  await settleAll<unknown>([markAsOwn(docker, cluster, folder), network, ...volumes, ...ports]);
   // These come after the cluster's own network, so that the engine doesn't choose its subnet for them.
   await ensureNamedNetworks(docker, { cluster, folder }, dockerNetworks, { isIsolated });
   return { subnet: await network, volumes: await Promise.all(volumes) };

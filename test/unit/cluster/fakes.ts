@@ -168,6 +168,7 @@ export function fakeDockerRuntime(features: Partial<DockerFeatures> = {}): FakeR
     daemons: {
       current: { address, resolvedAddress: address },
       findOtherJobError: async () => undefined,
+      describeOtherOwner: async () => undefined,
       fetchContent: async () => ({ containers: [], volumes: [] }),
       probeOther: () => Promise.reject(new Error('there is no other daemon')),
     },

@@ -177,7 +177,7 @@ describe('down --yes', () => {
     const { run, env, address } = await switchDaemons(clusterIn('a'), clusterIn('b'));
     await run('down --yes');
     env.DOCKER_HOST = address;
-    expect((await run('down --yes')).stdout).toContain('Its data is deleted.');
+    expect((await run('down --yes -c test')).stdout).toContain('Its data is deleted.');
   });
 
   it('stops waiting for a recorded daemon that hangs', { tags: ['slow'] }, async () => {

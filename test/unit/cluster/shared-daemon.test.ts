@@ -9,6 +9,7 @@ import { type ClusterContext, createClusterContext } from '../../../src/cluster/
 import { down } from '../../../src/cluster/down.ts';
 import { createProcessOwner } from '../../../src/cluster/state/owner.ts';
 import { labels } from '../../../src/components/docker-names.ts';
+import { parseJobLabel, storeJob } from '../../../src/runtime/docker/ci-jobs/job.ts';
 import { removeClustersOfKilledJobs } from '../../../src/runtime/docker/ci-jobs/killed-jobs.ts';
 import { openEngine } from '../../../src/runtime/docker/engine/engine.ts';
 import { openLocalFolder } from '../../../src/runtime/process/agent-folder.ts';
@@ -56,18 +57,19 @@ async function prune(context: ClusterContext): Promise<void> {
 }
 
 describe("prune beside another container's cluster", () => {
-  it('leaves its data alone while that container is only stopped', async () => {
+  it.each([
+    ['is only stopped', true],
+    ['is gone, as after a rebuild', false],
+  ])('leaves it alone if that container %s, and says how to delete it', async (_title, isStopped) => {
     const { daemon, context, notes } = await setUp();
-    addJobContainer(daemon, 'a');
-    expect(await findOrphanedClusters(context)).toEqual([]);
-    expect(notes).toEqual([expect.stringContaining('the container job-a')]);
+    if (isStopped) addJobContainer(daemon, 'a');
+    await prune(context);
+    expect(countClusterParts(daemon)).toBe(allParts);
+    expect(notes).toEqual([expect.stringMatching(/up -c test.*down -c test --yes/s)]);
   });
 
-  it.each([
-    ['is temporary', { isTemporary: true }],
-    ['has no data', { hasData: false }],
-  ])("removes a stopped container's cluster that %s", async (_title, cluster) => {
-    const { daemon, context } = await setUp(cluster);
+  it("removes a stopped container's cluster that is temporary", async () => {
+    const { daemon, context } = await setUp({ isTemporary: true });
     addJobContainer(daemon, 'a');
     await prune(context);
     expect(countClusterParts(daemon)).toBe(0);
@@ -90,36 +92,18 @@ describe("prune beside another container's cluster", () => {
   });
 
   it("doesn't take a running job with another state folder for this cluster's owner", async () => {
-    const { daemon, context } = await setUp({ hasData: false });
+    const { project, daemon } = await setUp();
     const claim = daemon.parts.find(({ Labels }) => Labels[labels.ciJob])!;
     claim.Labels[labels.folder] = '/other/state/test';
     addJobContainer(daemon, 'a', { isRunning: true });
-    expect(await findOrphanedClusters(context)).toMatchObject([{ name: 'test' }]);
-  });
-
-  it('removes it once that container is gone', async () => {
-    const { daemon, context } = await setUp();
-    addJobContainer(daemon, 'b', { Mounts: [{ Destination: context.records.paths.root.slice(0, -1) }] });
-    await prune(context);
-    expect(countClusterParts(daemon)).toBe(0);
-  });
-
-  it('leaves its data to a rebuilt dev container, whose former self is gone', async () => {
-    const { daemon, context, notes } = await setUp();
-    await prune({ ...context, env: { ...context.env, REMOTE_CONTAINERS: 'true' } });
-    expect([countClusterParts(daemon), notes]).toEqual([allParts, [expect.stringContaining('up -c test')]]);
-  });
-
-  it('leaves it to a rebuilt container that has the state folder on a volume', async () => {
-    const { daemon, context } = await setUp();
-    addJobContainer(daemon, 'b', { Mounts: [{ Destination: context.records.paths.root }] });
-    expect(await findOrphanedClusters(context)).toEqual([]);
+    await runCommand(project, ['down', '-c', 'test', '--yes']);
+    expect(daemon.parts.filter(({ Labels }) => Labels[labels.cluster])).toEqual([claim]);
   });
 
   it('leaves a cluster that has replaced the listed one while the user was asked', async () => {
-    const { project, daemon, context } = await setUp();
+    const { project, daemon, context } = await setUp({ isTemporary: true });
     const [orphan] = await findOrphanedClusters(context);
-    startJobCluster(daemon, project, 'b');
+    startJobCluster(daemon, project, 'b', true);
     expect(await removeOrphanedCluster(context, orphan!)).toBe(false);
     expect(countClusterParts(daemon)).toBe(allParts);
   });
@@ -136,6 +120,62 @@ describe.each([
     await recordTemporaryCluster();
     await cleanUp(context);
     expect([await context.records.names(), countClusterParts(daemon)]).toEqual([[], allParts]);
+  });
+});
+
+describe('down', () => {
+  type Setup = Awaited<ReturnType<typeof setUp>>;
+  const record = ({ project }: Setup) => recordCluster(project, 'http://127.0.0.1:0', useDockerRuntime);
+  /** Replaces the claim, as if the cluster had been started outside a container. */
+  const unclaim = ({ daemon }: Setup, ownerId?: string) => {
+    const { Labels } = daemon.parts.at(-1)!;
+    delete Labels[labels.ciJob];
+    if (ownerId) Labels[labels.owner] = ownerId;
+  };
+
+  describe.each<[string, (setup: Setup) => unknown]>([
+    ["a removed container's cluster", () => {}],
+    ["a stopped container's cluster", ({ daemon }) => addJobContainer(daemon, 'a')],
+    ['an unclaimed cluster without a record', unclaim],
+    ['a cluster that another state folder has taken over', (setup) => record(setup).then(() => unclaim(setup, 'b'))],
+  ])('%s', (_title, arrange) => {
+    it.each(['--yes', '--keep-data', '-c test', '--all --yes'])('stays after down %s', async (options) => {
+      const setup = await setUp();
+      await arrange(setup);
+      const { stderr } = await runCommand(setup.project, ['down', ...options.split(' ')]);
+      expect(countClusterParts(setup.daemon)).toBe(allParts);
+      if (!options.includes('--all')) expect(stderr).toContain('down -c test --yes');
+    });
+
+    it('is deleted by name', async () => {
+      const setup = await setUp();
+      await arrange(setup);
+      await runCommand(setup.project, ['down', '-c', 'test', '--yes']);
+      expect(countClusterParts(setup.daemon)).toBe(0);
+    });
+  });
+
+  it('deletes a cluster of 0.14.0, which has no owner id, with its own record', async () => {
+    const setup = await setUp();
+    unclaim(setup);
+    await record(setup);
+    await runCommand(setup.project, ['down', '--yes']);
+    expect(countClusterParts(setup.daemon)).toBe(0);
+  });
+
+  it("deletes a former container's cluster of 0.14.0 with its own state folder", async () => {
+    const setup = await setUp();
+    await record(setup);
+    storeJob(setup.context.records.paths.cluster('test').folder, parseJobLabel(setup.daemon.parts.at(-1)!.Labels)!);
+    await runCommand(setup.project, ['down', '--yes']);
+    expect(countClusterParts(setup.daemon)).toBe(0);
+  });
+
+  it("leaves a running job's cluster, even by name", async () => {
+    const { project, daemon } = await setUp();
+    addJobContainer(daemon, 'a', { isRunning: true });
+    await runCommand(project, ['down', '-c', 'test', '--yes']);
+    expect(countClusterParts(daemon)).toBe(allParts);
   });
 });
 
@@ -156,7 +196,7 @@ describe('prune --test', () => {
     const { daemon, context } = await setUp();
     daemon.parts.pop();
     mkdirSync(context.records.paths.cluster('test').folder, { recursive: true });
-    expect((await pruneTemporaryClusters(context)).removed).toEqual([]);
+    await pruneTemporaryClusters(context);
     expect(countClusterParts(daemon)).toBe(allParts - 1);
   });
 

@@ -12,7 +12,6 @@ interface Part {
   Name: string;
   Labels: Record<string, string>;
   isRunning?: boolean;
-  Mounts?: { Destination: string }[];
 }
 
 export interface SharedDaemon {

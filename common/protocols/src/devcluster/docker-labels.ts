@@ -13,6 +13,8 @@ export const dockerLabels = {
   folder: 'devcluster.folder',
   /** This label is on the port forwarder's volume. It has JSON of the CI job that started the cluster, if one did. */
   ciJob: 'devcluster.ci-job',
+  /** This label is on an empty volume. It has the id that the owner's state folder has too. */
+  owner: 'devcluster.owner',
   /** This label is on a node's volume whose subpaths tasks mount. It outlasts a lost record, as the data does. */
   mountsSubpaths: 'devcluster.mounts-subpaths',
   /** On an agent's own volume: the id of the container whose folder was copied into it. */

@@ -148,8 +148,8 @@ export const clusterTopics = {
     },
     notes: [
       'A cluster is a leftover if it never became ready, if its test has ended, or if its record is damaged or ' +
-        'lost. `prune` keeps data that `up` could bring back, except that of tests and ended CI jobs. It deletes no snapshot.',
-      'It names the clusters of removed git worktrees and of CI jobs that may still run, but keeps them.',
+        'lost. `prune` keeps data that `up` could bring back, except that of ended tests. It deletes no snapshot.',
+      "It names the clusters of removed git worktrees and those in Docker that may be somebody else's, but keeps them.",
       'Other clusters keep their running tasks and persistent volumes, but lose the output of ended tasks. ' +
         'Without a terminal, sandboxes are only removed with --yes.',
     ],

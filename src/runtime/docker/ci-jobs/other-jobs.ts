@@ -1,10 +1,11 @@
 // Keeps the jobs that share an engine from taking each other's clusters.
-// `up` and `down` do take a running cluster without a tunnel, since every cancelled job leaves one, which would
-// otherwise block the name forever. `prune` skips it unless the forwarder has stopped it.
+// `up` does take a running cluster without a tunnel, since every cancelled job leaves one, which would otherwise block
+// the name forever.
 import type Docker from 'dockerode';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
 import { labels } from '../../../components/docker-names.ts';
+import type { Owner } from '../ownership/judge.ts';
 import { type Claim, listClaims } from './claim.ts';
 import { isOtherJob, type Job } from './job.ts';
 import { fetchJobState, type JobState } from './job-state.ts';
@@ -23,15 +24,7 @@ export async function findOtherJobError(
   cluster: string,
   folder: string,
 ): Promise<DevclusterError | undefined> {
-  return findHeldClaimError(docker, await listClaims(docker, cluster), folder);
-}
-
-export async function findHeldClaimError(
-  docker: Docker,
-  claims: readonly Claim[],
-  folder: string,
-): Promise<DevclusterError | undefined> {
-  for (const claim of claims) {
+  for (const claim of await listClaims(docker, cluster)) {
     const error = toOtherJobError(claim, await fetchOtherJobState(docker, claim, folder));
     if (error) return error;
   }
@@ -73,20 +66,17 @@ export function createHostClusterError(cluster: string): DevclusterError {
   return createHeldClusterError(cluster, hostUser);
 }
 
-/**
- * Who else may use a cluster: a job in one of these states, the daemon's own machine, or whoever has published the
- * cluster's ports on a remote daemon.
- */
-export type OtherUse = Exclude<JobState, 'ended'> | 'host' | 'published';
-
-/** Says why `prune` skips a cluster, and how the user can remove it. */
-export function describeOtherUse(cluster: string, use: OtherUse): string {
-  if (use === 'running') return 'it belongs to another job, which still runs.';
-  if (use === 'unknown')
-    return adaptCommands`it belongs to a job on another machine, which is no longer connected. If that job has ended, \`devcluster down -c ${cluster} --yes\` deletes the cluster and its data.`;
-  if (use === 'published')
-    return adaptCommands`it is on a remote daemon, and a job on another machine may still use it. If none does, \`devcluster down -c ${cluster} --yes\` deletes the cluster and its data.`;
-  return `it belongs to ${use === 'host' ? hostUser : stoppingJob}. ${adviseRemoval(cluster)}`;
+/** Says why `down` and `prune` leave a cluster alone, and how the user can remove it. */
+export function describeLeftCluster(cluster: string, owner: Owner): string {
+  const opening = `'${cluster}' is left alone`;
+  if (owner === 'running-job') return `${opening}: it belongs to another job, which still runs.`;
+  if (owner !== 'unknown')
+    return `${opening}: it belongs to ${owner === 'host' ? hostUser : stoppingJob}. ${adviseRemoval(cluster)}`;
+  return [
+    `${opening}: Docker has it from another state folder, or from one that is lost.`,
+    adaptCommands`  devcluster up -c ${cluster} --runtime docker   # takes it back, if it is yours`,
+    adaptCommands`  devcluster down -c ${cluster} --yes   # deletes it with its data`,
+  ].join('\n');
 }
 
 function adviseRemoval(cluster: string): string {

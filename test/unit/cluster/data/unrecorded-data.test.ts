@@ -52,7 +52,7 @@ it("finds an upstream agent's clone of a removed volume", async () => {
 
 it("ignores the data of another job's cluster", async () => {
   const { docker, search } = await createCluster('docker', rows);
-  Object.assign(docker, { daemons: { findOtherJobError: async () => new Error('in use') } });
+  Object.assign(docker, { daemons: { describeOtherOwner: async () => 'It is left alone.' } });
   expect(await search()).toBe(false);
 });
 
