@@ -7,7 +7,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } fr
 import { selectEntriesToEvict } from '#protocols/devcluster/trash-eviction';
 import { noProgress } from '#support/logging/progress';
 import { createClusterContext } from '../../src/cluster/context.ts';
-import { readTrashes } from '../../src/cluster/data/trash.ts';
+import { putEntry, readTrashes } from '../../src/cluster/data/trash.ts';
 import type { PlannedRecord } from '../../src/cluster/state/record.ts';
 import { createClusterDestination } from '../../src/features/targets/destination.ts';
 import { restoreRemoval } from '../../src/features/trash/restore.ts';
@@ -280,6 +280,26 @@ describe('other data', { tags: ['release'] }, () => {
     await follow(workspace, refused, /^remove/);
     await follow(workspace, refused, /^trash restore/);
     expect((await workspace.spawn('exec', '/keep/renamed', '--', 'cat', 'data/rows')).stdout).toBe('row\nrow\n');
+  });
+
+  test('a restore needs consent to push other data out of the trash', async () => {
+    await write('devcluster.yml', { ...config, budgets: { trash: 1 } });
+    await workspace.run('up', '--json').json();
+    await keeper('/keep/large', 'head -c 2000000 /dev/urandom > data/large; echo row > data/rows');
+    await workspace.run('deploy', 'keeper.json', '--json').json();
+    await workspace.run('snapshot', 'save', 'seed', '--json').json();
+    await workspace.run('snapshot', 'restore', 'seed', '--json').json();
+    // The trash spares all of the last minute's data, so the replaced data is made older.
+    const { signal } = new AbortController();
+    for (const trash of await readTrashes((await open(signal)).destination.cluster, signal))
+      for (const entry of trash.entries) {
+        const time = entry.removedAt - 600_000;
+        await putEntry(trash, { ...entry, removedAt: time, trashedAt: time }, signal);
+      }
+    const refused = await workspace.run('snapshot', 'restore', 'seed');
+    expect([refused.code, refused.stderr]).toEqual([2, expect.stringMatching(/evicts .*\/keep\/large.*--yes/s)]);
+    expect(await workspace.run('trash', 'list', '--json').json()).toMatchObject({ removals: [{ app: '/keep/large' }] });
+    expect((await workspace.run('snapshot', 'restore', 'seed', '--yes')).code).toBe(0);
   });
 
   test('`trash empty` deletes it all, also on a node that is down', async () => {

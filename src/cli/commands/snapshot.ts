@@ -24,6 +24,7 @@ import { announceCluster } from '../cluster/wrong-cluster.ts';
 import type { Context } from '../commands.ts';
 import { readDeployOptions } from '../deploying/change-apps.ts';
 import { formatTable } from '../terminal/table.ts';
+import { confirm } from '../terminal/user-input.ts';
 
 type SnapshotContext = Context<'snapshot'>;
 
@@ -65,7 +66,7 @@ async function withSession<T>(context: SnapshotContext, work: (session: Session)
   const command = verbatim`devcluster snapshot ${context.arguments.action}`;
   const lock = { command, wait: context.options.wait === true, signal: context.signal };
   return withClusterLock(paths, destination.name, lock, () =>
-    work(createSession(context, destination, { timeoutSeconds })),
+    work(createSession(context, destination, { timeoutSeconds, confirm: (...args) => confirm(context, ...args) })),
   );
 }
 

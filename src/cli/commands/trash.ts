@@ -24,6 +24,7 @@ import { announceCluster } from '../cluster/wrong-cluster.ts';
 import type { Context } from '../commands.ts';
 import { readDeployOptions } from '../deploying/change-apps.ts';
 import { formatTable } from '../terminal/table.ts';
+import { confirm } from '../terminal/user-input.ts';
 
 /** `trash [list|restore|empty] [APP]`: manages the persistent volumes that nodes keep after their app was removed. */
 export async function run(context: Context<'trash'>): Promise<void> {
@@ -140,7 +141,7 @@ async function restore(context: Context<'trash'>, destination: ClusterDestinatio
     context,
     destination,
     { app, id: context.options.id, target },
-    options,
+    { ...options, confirm: (...args) => confirm(context, ...args) },
   );
   await warnOfDueJobs(context, destination);
   const count = instances > 1 ? `, in ${instances} instances` : '';

@@ -20,7 +20,10 @@ export type SessionOptions = Pick<
   DeployOptions,
   'timeoutSeconds' | 'timeoutSetting' | 'stayUpMs' | 'force' | 'logsInstanceChanges'
 > &
-  GracefulStopOptions;
+  GracefulStopOptions & {
+    /** Asks whether a restore may push data out of the trash, and throws if not. Without it, such a restore fails. */
+    confirm?: (question: string, evictions: readonly string[]) => Promise<void>;
+  };
 
 export interface Session {
   context: OperationContext;

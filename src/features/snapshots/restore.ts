@@ -13,6 +13,7 @@ import { throwChangedError, waitUntilRunning } from '../recovery/stop-and-start-
 import { type Finished, finishEarlierCommand, withStoppedWriters } from '../recovery/stopped-writers.ts';
 import { describeRestored, listRestoredApps, type RestoredApp } from '../recovery/undo.ts';
 import { type Restarts, waitForUpdatedApps } from '../recovery/update-logins.ts';
+import { confirmEvictions } from '../trash/confirm-evictions.ts';
 import { listRemovals } from '../trash/content.ts';
 import { describeEvictions } from '../trash/evictions.ts';
 import { hasData } from '../trash/removals.ts';
@@ -59,11 +60,11 @@ export async function restoreSnapshot(
   warnOfMissedVolumes(session.context.progress, session.destination.cluster.record);
   return withSnapshotFile(path, async (reader) => {
     const plan = await planSnapshotRestore(session, reader.manifest, { select, isTrusted });
-    // A test's reset selects apps. It replaces data all the time, so it doesn't warn of evictions.
+    // A test's reset selects apps. It replaces data all the time, so it neither asks about evictions nor warns of them.
     const trashBefore = select ? [] : await fetchTrashes(session);
     const { finished, omitted } = hasRestored(earlier, reader, plan)
       ? { finished: earlier, omitted: 0 }
-      : await replaceData(session, plan, { reader, isTrusted });
+      : await replaceData(session, plan, { reader, isTrusted }, trashBefore);
     for (const { id } of plan.apps) if (!finished.apps.includes(id)) throwChangedError(id);
     const apps = await findFormerData(session, finished, trashBefore);
     const { notDeployed, notInSnapshot, uncovered } = plan;
@@ -79,11 +80,13 @@ async function replaceData(
   session: Session,
   plan: SnapshotRestorePlan,
   source: Source,
+  trashes: readonly NodeTrash[],
 ): Promise<{ finished: Finished; omitted: number }> {
   const stagingNodes = [...new Set(plan.replacements.map(({ node }) => node))];
   const first: Journal = { command: 'restore', apps: [], stagingNodes };
   if (plan.apps.length === 0) return { finished: { journal: first, apps: [], started: [], updated: [] }, omitted: 0 };
   assertSnapshotFits(plan, source.reader);
+  await confirmEvictions(session, { trashes, volumes: plan.replacements.map(({ volume }) => volume) });
   const { result: omitted, finished } = await withStoppedWriters(session, first, plan.apps, async (stopWriters) => {
     const omitted = await unpackSnapshot(session, plan, source);
     commitToSwap(session, await stopWriters(), plan, source);

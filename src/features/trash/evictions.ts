@@ -1,6 +1,7 @@
-/** Warns when the data that a restore has replaced pushes older data out of the trash. */
+// Finds the older data that a restore pushes out of the trash with the data that it replaces.
 
 import { type Budgets, megabyte } from '#protocols/devcluster/budgets';
+import type { TrashEntry } from '#protocols/devcluster/trash';
 import { selectEntriesToEvict, toTrashLimits } from '#protocols/devcluster/trash-eviction';
 import { formatByteSize } from '#support/text/byte-size';
 import type { NodeTrash } from '../../cluster/data/trash.ts';
@@ -13,10 +14,31 @@ export interface TrashChange {
   before: Trashes;
   after: Trashes;
   /** The removal that the restore takes out of the trash, if it is one. */
-  restored?: Removal;
+  restored?: Removal | undefined;
 }
 
-/** Returns a warning for each removal that the agents would have kept without the restore, and now delete. */
+/** A volume whose present data a restore moves to the trash. */
+export interface ReplacedVolume {
+  node: string;
+  /** The persistence id. */
+  volume: string;
+  bytes: number;
+}
+
+/** Returns the trashes as they will be once the volumes' data has arrived. */
+export function addReplacedVolumes(trashes: Trashes, volumes: readonly ReplacedVolume[], now: number): Trashes {
+  // A test may have advanced the clock for an earlier removal, which the new entries may then follow.
+  const removedAt = Math.max(now, ...trashes.flatMap(({ entries }) => entries.map((entry) => entry.removedAt + 1)));
+  const toEntry = ({ volume, bytes }: ReplacedVolume): TrashEntry => {
+    return { id: `replaced ${volume}`, volume, instance: '', reason: 'replaced', removedAt, trashedAt: now, bytes };
+  };
+  return trashes.map((trash) => ({
+    ...trash,
+    entries: [...trash.entries, ...volumes.filter(({ node }) => node === trash.node).map(toEntry)],
+  }));
+}
+
+/** Returns a sentence for each removal that the agents would have kept without the restore, and now delete. */
 export function describeEvictions(change: TrashChange, budgets: TrashBudgets, now: number): string[] {
   const limit = formatByteSize(budgets.trash * megabyte);
   return findEvictedRemovals(change, budgets, now).map(({ app, id, reason, bytes }) => {

@@ -169,3 +169,17 @@ export function assignVolumes(
   }
   return assigned;
 }
+
+/** Lists the existing volumes whose present data a restore of the removal moves to the trash. */
+export function listReplacedVolumes(
+  { entries }: Removal,
+  holders: readonly VolumeHolder[],
+  newName?: string,
+): string[] {
+  const assigned = assignVolumes(entries, holders, newName);
+  // If the app has too few instances, the restore adds some, and uses all that exist.
+  const volumes = assigned
+    ? [...assigned.values()].map(({ volume }) => volume)
+    : holders.flatMap((holder) => holder.volumes.map(({ id }) => id));
+  return volumes.filter((volume) => !entries.some(({ restore }) => restore?.into === volume));
+}

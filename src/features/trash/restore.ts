@@ -32,6 +32,7 @@ import { waitForUpdatedApps } from '../recovery/update-logins.ts';
 import { withAppLock } from '../targets/app-lock.ts';
 import type { ClusterDestination } from '../targets/destination.ts';
 import { createNodesDownError, findNode, type VolumeHolder } from '../volumes/nodes.ts';
+import { confirmEvictions } from './confirm-evictions.ts';
 import { type ClusterTrash, listVolumesOf, readTrash, unreachableNodes, warnOfNodes } from './content.ts';
 import { describeEvictions } from './evictions.ts';
 import {
@@ -49,7 +50,7 @@ import {
   findRepeatedRestore,
   type RemovalChoice,
 } from './internal/select-removal.ts';
-import { assignVolumes, hasSwappedData, type Removal, replacementTime } from './removals.ts';
+import { assignVolumes, hasSwappedData, listReplacedVolumes, type Removal, replacementTime } from './removals.ts';
 
 interface RestoreRun extends Session {
   trash: ClusterTrash;
@@ -179,6 +180,10 @@ async function prepareRestore(run: RestoreRun): Promise<JournalRemoval> {
   const counts = entries.map(({ restore }) => restore?.instances ?? 0);
   const instances = Math.max(instancesIn(removal), current?.instances ?? 0, holders.length, ...counts);
   const fits = lostName === undefined || findNewVolumeName(removal, definition) !== undefined;
+  if (fits) {
+    const volumes = listReplacedVolumes(removal, holders, findNewVolumeName(removal, definition));
+    await confirmEvictions(run, { trashes: trash.nodes, volumes, restored: removal });
+  }
   // A failure may leave a new app on empty volumes. The mark then says that its real data is this removal.
   const mark = fits && target === app && holders.length === 0 ? { startedAt: 0, instances } : undefined;
   await updateEntries(run, ({ restore }) => ({ keptUntil: Date.now() + keptForHintMs, restore: restore ?? mark }));

@@ -23,6 +23,8 @@ export interface FakeAgent {
   hasSidecar?: boolean;
   volumes?: string[];
   isInUse?: boolean;
+  /** The size of each volume. */
+  volumeBytes?: number;
   entries?: TrashEntry[];
   freeBytes?: number;
   /** Is called for each request that changes something. It may return the response's status. */
@@ -86,7 +88,10 @@ async function startAgent(name: string, agent: FakeAgent, changes: string[]) {
     if (method === 'GET' && path === trashPath) return { json: { volumes, entries } };
     if (method === 'GET' && path === volumesPath)
       return {
-        json: { freeBytes, volumes: volumes.map((id) => ({ id, isOnRootDisk: true, isInUse: agent.isInUse })) },
+        json: {
+          freeBytes,
+          volumes: volumes.map((id) => ({ id, isOnRootDisk: true, isInUse: agent.isInUse, bytes: agent.volumeBytes })),
+        },
       };
     if (path.startsWith(gracefulStopsPath)) return { json: { volumes: volumes.map((id) => ({ id })) } };
     if (method === 'GET') return { json: {} };

@@ -65,7 +65,7 @@ export const dataTopics = {
         summary: 'replace the data with a snapshot',
         description:
           'Stops the apps, replaces their data with a snapshot, and starts them again. The replaced data moves ' +
-          'to the trash.',
+          'to the trash. It asks first if that pushes other data out.',
         examples: {
           'Return to the saved data': 'devcluster snapshot restore seeded',
           "Load a colleague's file": 'devcluster snapshot restore --file seed.tar',
@@ -105,7 +105,7 @@ export const dataTopics = {
         summary: "bring back an app's data",
         description:
           "Brings back the data of an app's newest removal, and deploys the app if it is gone. The app is " +
-          'stopped meanwhile, and its present data moves to the trash.',
+          'stopped meanwhile, and its present data moves to the trash. It asks first if that pushes other data out.',
         examples: {
           'Restore the data of a removed database': 'devcluster trash restore /catalog/postgres',
           'Give a renamed app its data': 'devcluster trash restore /shop/files --as /shop/media',

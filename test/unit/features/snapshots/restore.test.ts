@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { DevclusterError } from '#support/errors';
 import type { Journal } from '../../../../src/cluster/state/snapshot-journal.ts';
 import { retryDuringTakeover } from '../../../../src/features/recovery/session.ts';
@@ -90,6 +90,43 @@ describe('a restore of a snapshot', () => {
   it('leaves the same message for a later Ctrl-C', async () => {
     const { context } = await interruptAt('no step');
     expect([...context.interruptMessages]).toEqual([expect.stringMatching(undoCommand)]);
+  });
+
+  describe('that would push other data out of the trash', () => {
+    async function setUp(volumeBytes = 1e11) {
+      const entries = [createEntry('/other', { reason: 'replaced', removedAt: Date.now() - 600_000 })];
+      const cluster = await createFakeCluster([createApp('/db')], { volumes, entries, volumeBytes });
+      const confirm = vi.fn(async (_question: string, _evictions: readonly string[]) => {});
+      cluster.session.options.confirm = confirm;
+      return { ...cluster, confirm };
+    }
+
+    it('names that data, and changes nothing if the user declines', async () => {
+      const cluster = await setUp();
+      cluster.confirm.mockRejectedValue(interruption);
+      await expect(restore(cluster)).rejects.toBe(interruption);
+      expect(cluster.confirm.mock.calls).toEqual([[expect.any(String), [expect.stringContaining('data of /other')]]]);
+      expect([cluster.changes, cluster.session.journal.read()]).toEqual([[], undefined]);
+    });
+
+    it('goes on if the user agrees', async () => {
+      const cluster = await setUp();
+      await restore(cluster);
+      expect([cluster.confirm.mock.calls.length, cluster.changes]).toEqual([1, expect.arrayContaining([swapRequest])]);
+    });
+
+    it("doesn't ask if both fit after all", async () => {
+      const cluster = await setUp(10);
+      await restore(cluster);
+      expect(cluster.confirm).not.toHaveBeenCalled();
+    });
+
+    it("doesn't ask in a temporary cluster", async () => {
+      const cluster = await setUp();
+      Object.assign(cluster.destination.cluster.record, { owner: { pid: process.pid } });
+      await restore(cluster);
+      expect(cluster.confirm).not.toHaveBeenCalled();
+    });
   });
 
   it("warns if it evicts an earlier restore's data", async () => {

@@ -55,6 +55,13 @@ describe('a restore from the trash', () => {
     expect([error.code, changes]).toEqual(['VOLUMES_DIFFER', [`PUT trash/${entries[0]!.id}`]]);
   });
 
+  it('changes nothing without consent if it would push other data out of the trash', async () => {
+    const earlier = createEntry('/other', { reason: 'replaced', removedAt: Date.now() - 600_000 });
+    const agent = { volumes, entries: [...entries, earlier], volumeBytes: 1e11 };
+    const { error, changes } = await failRestore([createApp('/db')], agent);
+    expect([error.code, changes]).toEqual(['NEEDS_CONSENT', []]);
+  });
+
   it("warns of an earlier restore's data that it evicts, even if the app doesn't start afterwards", async () => {
     const large = { reason: 'replaced', bytes: 4e9 } as const;
     const moved = createEntry('/db', { restore: { startedAt: 1, instances: 1, into: volumes[0] } });

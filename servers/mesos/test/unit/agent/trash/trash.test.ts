@@ -78,8 +78,8 @@ test('the size limit evicts whole removals, the oldest first, but never the newe
   ];
   const evicted = (maxBytes: number) =>
     selectEntriesToEvict(entries, { maxAgeMs: dayMs, maxBytes }, 0).map(({ id }) => id);
-  expect(evicted(70)).toEqual([]);
-  expect(evicted(69)).toEqual(['oldest', 'its other volume']);
+  expect(evicted(60)).toEqual([]);
+  expect(evicted(59)).toEqual(['oldest', 'its other volume']);
   expect(evicted(1)).toEqual(['oldest', 'its other volume', 'older']);
 });
 
@@ -89,6 +89,19 @@ test('an entry that is kept for the user survives both limits until that time', 
   const entries = [kept, { ...entry, id: 'newer', removedAt: 1.5 * dayMs, trashedAt: 1.5 * dayMs }];
   const evictedAt = (time: number) => selectEntriesToEvict(entries, { maxAgeMs: dayMs, maxBytes: 1 }, time);
   expect([evictedAt(1.5 * dayMs), evictedAt(2 * dayMs)]).toEqual([[], [kept]]);
+});
+
+test.each<[string, Partial<TrashEntry>]>([
+  ['that a restore has copied to the node', { keptUntil: dayMs }],
+  ['of an unfinished restore', { restore }],
+  ['that is a placeholder', { isPlaceholder: true }],
+])('an entry %s pushes no other out', (_, fields) => {
+  const entry = { volume: 'v', instance: 'i', reason: 'replaced', bytes: 10 } as const;
+  const entries = [
+    { ...entry, id: 'earlier', removedAt: 0, trashedAt: 0 },
+    { ...entry, id: 'arrived', removedAt: 600_000, trashedAt: 600_000, ...fields },
+  ];
+  expect(selectEntriesToEvict(entries, { maxAgeMs: dayMs, maxBytes: 1 }, 600_000)).toEqual([]);
 });
 
 test('the size limit spares the last removal, even if an earlier one was made while the clock was advanced', () => {
