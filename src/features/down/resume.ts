@@ -35,8 +35,8 @@ async function findSnapshot({ env }: OperationContext, { name, worktreeOf }: Clu
   if (names.length === 0) return undefined;
   if (handedOver) return names.find((each) => each === handedOver);
   const { listSnapshotsOfDown, trashInfix } = await import('../snapshots/down-snapshots.ts');
-  return (await listSnapshotsOfDown(store, name)).find((each) => each.isAutomatic && !each.name.includes(trashInfix))
-    ?.name;
+  const snapshots = (await listSnapshotsOfDown(store)).filter(({ cluster }) => cluster === name);
+  return snapshots.find((each) => each.isAutomatic && !each.name.includes(trashInfix))?.name;
 }
 
 /**

@@ -2,21 +2,24 @@
 
 import { settlesWithin } from '#support/async/deadline';
 import { untilAborted } from '#support/async/promises';
+import { adaptCommands } from '#support/command-lines';
 import { isTerminated } from '#support/processes/aborting-signal';
+import { formatByteSize } from '#support/text/byte-size';
 import type { OpenCluster } from '../../cluster/context.ts';
 import type { ClusterData } from '../../cluster/data/stored-data.ts';
-import { findClusterFolder } from '../../cluster/state/checkouts.ts';
 import type { OperationContext } from '../context.ts';
-import { removeObsoleteSnapshots } from './down-snapshots.ts';
+import { listSnapshotsOfDown } from './down-snapshots.ts';
 import { type FinalSave, runSaveSteps, type SavedData } from './internal/down/save-steps.ts';
 import { restartWriters } from './internal/down/stop-writers.ts';
 import { createManifestHeader } from './internal/manifest.ts';
-import { openSnapshotStore } from './store.ts';
+import { openSnapshotStore, type SnapshotStore } from './store.ts';
 
 export type { SavedData };
 
 /** After SIGTERM, a step that waits for a node is left behind after this time. */
 const windDownMs = 1000;
+/** `down` names `prune` once a project has more of its snapshots than this. */
+const unremarkableCount = 3;
 
 /**
  * The caller holds the cluster's lock. Ctrl-C starts the nodes again.
@@ -32,7 +35,7 @@ export async function saveFinalSnapshots(
   const { record } = cluster;
   // Once the record is gone, -c alone doesn't tell which project a worktree's cluster belonged to.
   const store = openSnapshotStore(context.env, isNamed ? record.name : (record.worktreeOf ?? record.name), record.name);
-  const origin = isShared ? { isAutomatic: true } : { undo: { folder: findClusterFolder(record) } };
+  const origin = isShared ? { isAutomatic: true } : { undo: {} };
   const header = createManifestHeader({ cluster: record.name, ...origin });
   const saved: SavedData = { snapshot: undefined, trashSnapshots: [], bytes: 0 };
   const save: FinalSave = { context, cluster, store, header, stoppedUnits: [], disks: [], saved };
@@ -50,6 +53,15 @@ export async function saveFinalSnapshots(
     throw signal.reason;
   }
   if (listNames().length === 0) return undefined;
-  await removeObsoleteSnapshots(context, store, header);
+  await suggestPrune(context, store);
   return saved;
+}
+
+async function suggestPrune({ progress }: OperationContext, store: SnapshotStore): Promise<void> {
+  const snapshots = await listSnapshotsOfDown(store);
+  if (snapshots.length <= unremarkableCount) return;
+  const size = formatByteSize(snapshots.reduce((sum, { bytes }) => sum + bytes, 0));
+  progress.note(
+    adaptCommands`\`down\` has left ${String(snapshots.length)} snapshots (${size}); \`devcluster prune\` offers to remove them.`,
+  );
 }

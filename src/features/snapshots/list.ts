@@ -34,12 +34,15 @@ export async function listSnapshots(store: SnapshotStore): Promise<ListedSnapsho
   return snapshots.sort((a, b) => (b.createdAt ?? '').localeCompare(a.createdAt ?? ''));
 }
 
+/** A manifest, with the name and the size of its file. */
+export type StoredManifest = Manifest & { name: string; bytes: number };
+
 /** Reads the manifests of the snapshots that can be opened, the newest first. */
-export async function readManifests(store: SnapshotStore): Promise<(Manifest & { name: string })[]> {
-  const manifests: (Manifest & { name: string })[] = [];
+export async function readManifests(store: SnapshotStore): Promise<StoredManifest[]> {
+  const manifests: StoredManifest[] = [];
   for (const name of valueOr(store.listNames, []))
-    await withSnapshotFile(store.pathOf(name), async ({ manifest }) => manifests.push({ ...manifest, name })).catch(
-      fallBackTo(undefined),
-    );
+    await withSnapshotFile(store.pathOf(name), async ({ manifest, bytes }) =>
+      manifests.push({ ...manifest, name, bytes }),
+    ).catch(fallBackTo(undefined));
   return manifests.sort((a, b) => b.createdAt.localeCompare(a.createdAt));
 }

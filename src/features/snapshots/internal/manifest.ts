@@ -38,10 +38,10 @@ export const manifestSchema = z.object({
   id: text,
   createdAt: z.iso.datetime(),
   cluster: text,
-  /** Whether `down` has saved the snapshot for another checkout, which lets newer ones of that kind replace it. */
+  /** Whether `down` has saved the snapshot for another checkout, whose next `up` then names it. */
   isAutomatic: z.boolean(),
-  /** Is set if `down` has saved the snapshot for its own user. `folder` is that user's project. */
-  undo: z.optional(z.object({ folder: z.optional(z.string()) })),
+  /** Is set if `down` has saved the snapshot for its own user. */
+  undo: z.optional(z.object({})),
   apps: z.array(appSchema),
 });
 

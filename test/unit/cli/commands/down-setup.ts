@@ -1,8 +1,8 @@
 // Runs `down` on a stopped cluster whose volumes a test fills.
 import { join } from 'node:path';
-import type { PlannedRecord } from '../../../../src/cluster/state/record.ts';
+import { createRecordStore, type PlannedRecord } from '../../../../src/cluster/state/record.ts';
 import { openSnapshotStore } from '../../../../src/features/snapshots/store.ts';
-import { createClusterOnDisk, listSavedRows } from '../../cluster/data/cluster-on-disk.ts';
+import { createAgentFolder, createClusterOnDisk, listSavedRows } from '../../cluster/data/cluster-on-disk.ts';
 import { enterForeground, runCommand, setTerminal } from '../stubbed-cluster.ts';
 
 /** With `tee`, only stderr is a terminal. */
@@ -24,3 +24,11 @@ export async function setUp(fields: Partial<PlannedRecord> = {}) {
 export type Setup = Awaited<ReturnType<typeof setUp>>;
 
 export const locateRecord = (paths: Setup['paths']) => join(paths.cluster('test').folder, 'cluster.json');
+
+/** Fills the cluster again and removes it. @returns the command's output and the snapshot's name */
+export async function fillAndRemove({ project, cluster, folder, run }: Setup) {
+  await createRecordStore(project.env).write(cluster.record);
+  createAgentFolder(folder.path).addVolume('/db');
+  const { stdout, stderr } = await run('down');
+  return { stderr, name: /snapshot restore (\S+)/.exec(stdout)![1]! };
+}

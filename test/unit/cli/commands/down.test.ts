@@ -1,7 +1,7 @@
 // What `down` says and does beside its rule, which down-rule.test.ts has.
-import { copyFileSync, existsSync, mkdirSync, renameSync, rmSync, utimesSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, statfsSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
-import { beforeEach, describe, expect, it, vi } from 'vitest';
+import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { exitCodes } from '#support/errors';
 import { createClusterContext } from '../../../../src/cluster/context.ts';
 import { withClusterLock } from '../../../../src/cluster/state/lock.ts';
@@ -11,7 +11,7 @@ import { finishHandover } from '../../../../src/features/down/resume.ts';
 import { createAgentFolder, stubFreeSpace, writeFile } from '../../cluster/data/cluster-on-disk.ts';
 import { createProject } from '../recorded-cluster.ts';
 import { runCommand } from '../stubbed-cluster.ts';
-import { locateRecord, type Setup, setUp } from './down-setup.ts';
+import { fillAndRemove, locateRecord, type Setup, setUp } from './down-setup.ts';
 
 beforeEach(() => stubFreeSpace(100));
 
@@ -24,14 +24,6 @@ function addUnrecordedCluster({ folder, paths }: Setup, name: string): string {
 function addEmptyCluster({ project, cluster }: Setup, name: string, fields: object = {}): Promise<void> {
   const plan = { ...cluster.plan, name, nodes: [] };
   return createRecordStore(project.env).write({ ...cluster.record, name, plan, ...fields });
-}
-
-/** Fills the cluster again and removes it. @returns the command's output and the snapshot's name */
-async function fillAndRemove({ project, cluster, folder, run }: Setup) {
-  await createRecordStore(project.env).write(cluster.record);
-  createAgentFolder(folder.path).addVolume('/db');
-  const { stdout, stderr } = await run('down --json --quiet');
-  return { stderr, name: JSON.parse(stdout).snapshot as string };
 }
 
 describe('`down --all`', () => {
@@ -179,14 +171,32 @@ it('has the result beside the error in the JSON of a failed save', async () => {
 });
 
 describe('the snapshots of `down`', () => {
-  it("are those of the last three runs, and never the user's own copies", async () => {
+  it('all stay, and `prune` is named once there are more than three', async () => {
     const setup = await setUp();
-    const { store } = setup;
-    const first = await fillAndRemove(setup);
-    copyFileSync(store.pathOf(first.name), store.pathOf('mine'));
-    const later = [await fillAndRemove(setup), await fillAndRemove(setup), await fillAndRemove(setup)];
-    expect(store.listNames()).toEqual([...later.map(({ name }) => name), 'mine']);
-    expect(later.map(({ stderr }) => stderr.includes(`${first.name} is removed`))).toEqual([false, false, true]);
+    const runs = [];
+    for (let count = 0; count < 4; count++) runs.push(await fillAndRemove(setup));
+    expect(setup.store.listNames()).toEqual(runs.map(({ name }) => name).sort());
+    expect(runs.map(({ stderr }) => /4 snapshots .*devcluster prune/.test(stderr))).toEqual([
+      false,
+      false,
+      false,
+      true,
+    ]);
+  });
+
+  it("don't replace one that another command has saved under the same name meanwhile", async () => {
+    const { folder, run, store } = await setUp();
+    const volume = folder.addVolume('/db');
+    vi.useFakeTimers({ toFake: ['Date'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const file = store.pathOf(store.chooseName('down-'));
+    // The free space is checked after the name is chosen.
+    vi.mocked(statfsSync).mockImplementation(() => {
+      writeFile(file, 'other');
+      return { bavail: 100, bsize: 2 ** 30 } as never;
+    });
+    const { code } = await run('down');
+    expect([code, readFileSync(file, 'utf8'), existsSync(volume)]).toEqual([exitCodes.missing, 'other', true]);
   });
 
   it('include an old one named undo-…, which is listed, outlives `down` and `prune`, and can be removed', async () => {
@@ -207,14 +217,6 @@ describe('the snapshots of `down`', () => {
     folder.addVolume('/db');
     const { snapshot } = JSON.parse((await run('down -c test --json')).stdout);
     expect((await run('snapshot list -c test')).stdout).toContain(snapshot);
-  });
-
-  it('are named by `prune` with their size, once their cluster is removed', async () => {
-    const setup = await setUp();
-    const { name } = await fillAndRemove(setup);
-    expect((await setup.run('prune --yes')).stdout).toMatch(new RegExp(`-c test.*\\n  ${name} \\([\\d.]+ kB\\)`));
-    await createRecordStore(setup.project.env).write(setup.cluster.record);
-    expect((await setup.run('prune --yes')).stdout).not.toContain(name);
   });
 });
 

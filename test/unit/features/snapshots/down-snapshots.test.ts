@@ -1,41 +1,21 @@
-import { describe, expect, it } from 'vitest';
-import { selectObsoleteSnapshots } from '../../../../src/features/snapshots/down-snapshots.ts';
+import { expect, it } from 'vitest';
+import { isSnapshotOfDown } from '../../../../src/features/snapshots/down-snapshots.ts';
 
-describe('the snapshots that a run of `down` replaces', () => {
-  const own = { cluster: 'shop', isAutomatic: false, undo: { folder: '/main' } };
-  const shared = { cluster: 'shop', isAutomatic: true };
-  type Kind = typeof shared & { undo?: { folder?: string } };
-  const at = (day: number, kind: Kind) => ({ name: `down-${day}`, createdAt: `2026-01-0${day}`, ...kind });
-  /** Returns what is obsolete if `oldest` is followed by three runs of the kind `newer`. */
-  const select = (oldest: Kind, newer: Kind) =>
-    selectObsoleteSnapshots(
-      [at(1, oldest), ...[2, 3, 4].map((day) => at(day, newer))],
-      at(4, newer),
-      (folder) => folder !== '/gone',
-    ).map(({ name }) => name);
+const ofDown = { cluster: 'shop-fix', isAutomatic: false, undo: {} };
+const time = '2026-03-01-140509';
 
-  it.each<[string, Kind, Kind]>([
-    ['an undo of the same cluster', own, own],
-    ['an undo from a folder that is gone', { ...own, undo: { folder: '/gone' } }, own],
-    ['an undo of a cluster without a file', { ...own, undo: {} }, { ...own, undo: {} }],
-    ['a snapshot for another checkout, by more of those', shared, shared],
-  ])('include %s', (_, oldest, newer) => {
-    expect(select(oldest, newer)).toEqual(['down-1']);
-  });
-
-  it.each<[string, Kind, Kind]>([
-    ['a snapshot for another checkout', shared, own],
-    ['an undo, by snapshots for another checkout', own, shared],
-    ['the undo of another clone', { ...own, undo: { folder: '/clone' } }, own],
-    ["the user's own snapshot", { cluster: 'shop', isAutomatic: false }, own],
-  ])('spare %s', (_, oldest, newer) => {
-    expect(select(oldest, newer)).toEqual([]);
-  });
-
-  it('count the trash with its run, and never include the new run', () => {
-    const trash = (day: number) => ({ ...at(day, own), name: `down-${day}-trash-a` });
-    const snapshots = [1, 2, 3, 4].flatMap((day) => [at(day, own), trash(day)]);
-    const obsolete = selectObsoleteSnapshots(snapshots, at(1, own), () => true);
-    expect(obsolete.map(({ name }) => name)).toEqual(['down-2', 'down-2-trash-a']);
-  });
+it.each([
+  `down-${time}`,
+  `down-${time}-2`,
+  `down-${time}-trash-0a1b2c`,
+  `down-${time}-shop-fix-2-trash-0a1b2c`,
+  `undo-${time}`,
+])('takes %s for a snapshot of `down`, unless the user has saved it', (name) => {
+  const headers = [ofDown, { cluster: 'shop-fix', isAutomatic: true }, { cluster: 'shop-fix', isAutomatic: false }];
+  expect(headers.map((header) => isSnapshotOfDown(name, header))).toEqual([true, true, false]);
 });
+
+it.each(['mine', 'down-precious', `down-${time}-keep`, `old-down-${time}`])(
+  "takes a file that was renamed to %s for the user's own",
+  (name) => expect(isSnapshotOfDown(name, ofDown)).toBe(false),
+);

@@ -142,7 +142,11 @@ async function writeFile(
   pack: VolumePacker,
 ): Promise<void> {
   signal.throwIfAborted();
-  const target = { path: store.pathOf(name), expectedBytes: sumBytes(apps) };
+  // The cluster's lock doesn't keep the project's other clusters from saving under the chosen name.
+  const onExisting = () => {
+    throw new Error(`Another command has just saved a snapshot named ${name}`);
+  };
+  const target = { path: store.pathOf(name), expectedBytes: sumBytes(apps), onExisting };
   const write = (step: StepHandle) =>
     writeSnapshot({ paths: statePaths(env), cluster: header.cluster }, target, async (writer) => {
       // The snapshots of one run share their time, and each has an id of its own.
