@@ -37,6 +37,7 @@ const features = [
   'kubernetes', // convert.ts: `generate kubernetes`
   'urls', // forwarder.ts: local ports that lead to an app's tasks, for `run` and the library
   'app-lifecycle', // stop.ts: `stop`, `start` and `restart` of an app, a pod or a group
+  'prune', // unused-images.ts: the images and snapshots that `prune` offers
   'down', // down.ts: `down`: whether a cluster's data is saved, kept or deleted
   'snapshots', // save.ts: `snapshot save` and `restore`, and the copy that `down` saves
   'trash', // restore.ts: the data of removed apps, and `trash restore`
@@ -68,6 +69,7 @@ const features = [
 /** The folders of src/cli/, top to bottom. */
 const cliFolders = [
   'commands',
+  'pruning',
   'exports',
   'events',
   'init',

@@ -255,7 +255,7 @@ const table = [
   {
     name: 'prune',
     group: 'cluster',
-    summary: 'remove leftovers of dead clusters and ended tasks',
+    summary: 'free disk space: leftovers, old images and snapshots',
     actsOnCluster: false,
     options: [
       { flags: '--test', summary: 'only clusters of tests that have ended' },

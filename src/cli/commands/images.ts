@@ -11,7 +11,7 @@ import {
   type NeededImage,
   readCgroupVersion,
 } from '../../components/image-sets.ts';
-import { imageLabels } from '../../features/builds/image.ts';
+import { appImages } from '../../features/builds/image.ts';
 import { type DockerEngine, openEngine } from '../../runtime/docker/engine/engine.ts';
 import { chooseClusterdTag } from '../../runtime/docker/images/clusterd-tag.ts';
 import { embeddedRepository, imageLabel } from '../../runtime/docker/images/embedded-image.ts';
@@ -26,8 +26,6 @@ import type { Context } from '../commands.ts';
 import { settingValues } from '../table/setting-options.ts';
 import { formatTable } from '../terminal/table.ts';
 
-/** How many versions of an app's image `images prune` keeps by default: the current one, and one for a rollback. */
-const appImagesKept = 2;
 /** One image for nodes is enough, since such images are quick to rebuild. */
 const nodeImagesKept = 1;
 
@@ -159,7 +157,7 @@ async function prune(context: Context<'images'>): Promise<void> {
   const [label = ''] = imageLabel.split('=');
   const kinds: OwnImages[] = [
     { label, repository: () => embeddedRepository, keep: requested ?? nodeImagesKept },
-    { label: imageLabels.source, repository: (source) => source, keep: requested ?? appImagesKept },
+    { ...appImages, keep: requested ?? appImages.keep },
   ];
   const { removed, freed, notRemoved, kept } = await engine.with((docker) => pruneImages(docker, kinds));
   for (const { tag, reason } of notRemoved) context.progress.warn(`${tag.reference} was not removed: ${reason}`);

@@ -1,4 +1,5 @@
 // The prompts are imported one by one, because inquirer's combined package would add an editor and more to the bundle.
+import checkboxPrompt from '@inquirer/checkbox';
 import confirmPrompt from '@inquirer/confirm';
 import inputPrompt from '@inquirer/input';
 import passwordPrompt from '@inquirer/password';
@@ -18,6 +19,7 @@ function adaptPrompt<Prompt extends (config: never, context?: never) => unknown>
     )) as unknown as Prompt;
 }
 
+export const checkbox = adaptPrompt(checkboxPrompt);
 export const confirm = adaptPrompt(confirmPrompt);
 export const input = adaptPrompt(inputPrompt);
 export const password = adaptPrompt(passwordPrompt);

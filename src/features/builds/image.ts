@@ -5,7 +5,10 @@ import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { builtImageLabel, localImagePrefix } from '#protocols/devcluster/docker-labels';
 import { DevclusterError } from '#support/errors';
+import type { Variables } from '#support/processes/variables';
 import type { Build } from '../../config/types.ts';
+import type { OwnImages } from '../../runtime/docker/images/prune.ts';
+import { statePaths } from '../../runtime/paths.ts';
 import type { GitInfo } from '../checkout/git-info.ts';
 
 /** Labels of images that `deploy` built; `images prune` finds them by the first. */
@@ -14,7 +17,17 @@ export const imageLabels = {
   source: builtImageLabel,
   /** Identifies the engine for which BuildKit has built the image, since nothing else tells it from a loaded one. */
   engine: 'devcluster.deploy.engine',
+  /** Identifies the state folder of the command that has built the image, whose `prune` may remove it. */
+  stateFolder: 'devcluster.deploy.state-folder',
 } as const;
+
+/** The images of apps. Of each, `prune` and `images prune` keep the current one, and one for a rollback. */
+export const appImages: OwnImages = { label: imageLabels.source, repository: (source) => source, keep: 2 };
+
+/** Returns the label as `NAME=VALUE`. The value is a hash, since the image may be pushed. */
+export function formatStateFolderLabel(env: Variables): string {
+  return `${imageLabels.stateFolder}=${createHash('sha256').update(statePaths(env).root).digest('hex').slice(0, 12)}`;
+}
 
 /**
  * The folder of the Dockerfile for a definition: the definition's own, or the nearest one above it in the working tree.

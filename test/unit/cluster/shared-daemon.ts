@@ -7,11 +7,14 @@ import { statePaths } from '../../../src/runtime/paths.ts';
 import type { Project } from '../cli/recorded-cluster.ts';
 
 interface Part {
-  kind: 'containers' | 'networks' | 'volumes';
+  kind: 'containers' | 'networks' | 'volumes' | 'images';
   Id: string;
   Name: string;
   Labels: Record<string, string>;
   isRunning?: boolean;
+  RepoTags?: string[];
+  Created?: number;
+  Size?: number;
 }
 
 export interface SharedDaemon {
@@ -53,7 +56,7 @@ export async function startSharedDaemon({ env }: Project): Promise<SharedDaemon>
     const { pathname, searchParams } = new URL(url, 'http://docker');
     daemon.onRequest(`${method} ${pathname}`);
     const body = respond(daemon, method, pathname, JSON.parse(searchParams.get('filters') ?? '{}').label ?? []);
-    const status = method === 'DELETE' ? 204 : 200;
+    const status = method === 'DELETE' && !Array.isArray(body) ? 204 : 200;
     response.writeHead(body ? status : 404).end(JSON.stringify(body ?? { message: 'not found' }));
   });
   await once(server.listen(env.DOCKER_HOST.slice('unix://'.length)), 'listening');
@@ -76,5 +79,6 @@ function respond(daemon: SharedDaemon, method: string, path: string, filters: st
   }
   const part = parts.find(({ Id, Name }) => key === Id || key === Name);
   if (method === 'DELETE') daemon.parts = daemon.parts.filter((each) => each !== part);
+  if (method === 'DELETE' && kind === 'images') return part && [{ Deleted: part.Id }];
   return part && { ...part, State: { Running: part.isRunning === true } };
 }

@@ -29,7 +29,7 @@ export const clusterTopics = {
     },
     notes: [
       "`down` saves a snapshot first. If it can't save everything, it keeps the data and fails. `--yes` skips the snapshot.",
-      'A cluster keeps the snapshots of its last three `down`s. Secrets that have no source in devcluster.yml stay for ' +
+      'The snapshot stays until you remove it, as with `prune`. Secrets that have no source in devcluster.yml stay for ' +
         'the next `up`, until a `down --yes`.',
     ],
     yesSummary: 'skip the snapshot, and delete the secrets too',
@@ -140,19 +140,22 @@ export const clusterTopics = {
   },
   prune: {
     description:
-      'Frees disk space by removing leftover clusters and the sandboxes of ended tasks. It lists them first, ' +
-      'and asks before it removes them.',
+      'Frees disk space. It lists leftover clusters, the sandboxes of ended tasks, old images of apps and the ' +
+      'snapshots that `down` has left, and removes what you confirm.',
     examples: {
       'Review and remove the leftovers': 'devcluster prune',
       'Remove the clusters of ended tests, without asking': 'devcluster prune --test',
     },
     notes: [
       'A cluster is a leftover if it never became ready, if its test has ended, or if its record is damaged or ' +
-        'lost. `prune` keeps data that `up` could bring back, except that of ended tests. It deletes no snapshot.',
+        'lost. `prune` keeps data that `up` could bring back, except that of ended tests.',
       "It names the clusters of removed git worktrees and those in Docker that may be somebody else's, but keeps them.",
       'Other clusters keep their running tasks and persistent volumes, but lose the output of ended tasks. ' +
-        'Without a terminal, sandboxes are only removed with --yes.',
+        'Without a terminal, sandboxes and images are only removed with --yes.',
+      'An image stays if a version uses it, or if it is one of the two newest of its app.',
+      'You pick each snapshot from a list. With --yes or without a terminal, `prune` only prints the commands that remove them.',
     ],
+    yesSummary: 'remove all that it lists, except snapshots',
     page: 'cluster/configuration.md',
   },
 } satisfies Record<string, Topic>;

@@ -9,7 +9,7 @@ import { quoteBuildLog } from '#support/text/error-line';
 import { repositoryOf } from '#support/text/image-name';
 import { chooseDestinationWording, chooseWording, nameSettings } from '#support/wording';
 import { classifyDockerFault, describeDockerRemedy } from '../docker-faults.ts';
-import { type ImageSource, imageLabels } from '../image.ts';
+import { formatStateFolderLabel, type ImageSource, imageLabels } from '../image.ts';
 import { fetchEngineLabel } from '../inspect-image.ts';
 import { type ProgramOptions, queryDocker, runDocker } from '../run-docker.ts';
 import { readCredentials } from './build-credentials.ts';
@@ -48,6 +48,7 @@ export async function runBuild(
       'build',
       ...(options.pull ? ['--pull'] : []),
       ...['--tag', tag, '--label', `${imageLabels.source}=${repositoryOf(name)}`],
+      ...['--label', formatStateFolderLabel(options.env)],
       ...(await chooseBuilderFlags(name, flags)),
       ...flags,
       ...(target === undefined ? [] : [`--target=${target}`]),

@@ -6,10 +6,8 @@ import { createClusterClients } from '../../../cluster/access/clients.ts';
 import { createRecordStore, type RecordStore } from '../../../cluster/state/record.ts';
 import { openEngine } from '../../../runtime/docker/engine/engine.ts';
 import { ignoreStatuses } from '../../../runtime/docker/engine/errors.ts';
-import { readCodeVersion } from '../../builds/code-version.ts';
 import type { ImageOptions } from '../../builds/images.ts';
-import { imagesOf } from '../../definitions/shape.ts';
-import type { StoredVersion } from '../../versions/restore-plan.ts';
+import { type ListedVersion, listImageReferences, listVersions } from '../../versions/used-images.ts';
 
 const uncommittedTag = /:(\w+-dirty\.|unversioned)[^/]*$/;
 
@@ -43,26 +41,21 @@ export function createImageCleaner(env: NodeJS.ProcessEnv) {
   return { onBuilt, removeUnused };
 }
 
-/** Lists the images' names and content hashes of all versions in all clusters. @throws DevclusterError if a cluster doesn't respond */
+/** Lists the images of all versions in all clusters. @throws DevclusterError if a cluster doesn't respond */
 async function listImagesInHistories(records: RecordStore, cache: Map<string, string[]>): Promise<string[]> {
-  const versions: (readonly [key: string, read: () => Promise<StoredVersion>])[] = [];
+  const versions: ListedVersion[] = [];
   for (const name of await records.names()) {
     const { plan, phase } = (await records.read(name)) ?? {};
     // A cluster that was stopped before this program began has none of its images.
     const file = `${records.paths.cluster(name).folder}/cluster.json`;
     const wasStoppedBefore = phase && phase !== 'up' && statSync(file).mtimeMs < performance.timeOrigin;
     if (plan?.runtime !== 'docker' || plan.endpoints.marathon.length === 0 || wasStoppedBefore) continue;
-    const { marathon } = createClusterClients(plan);
-    for (const { id } of await marathon.apps())
-      for (const at of await marathon.versions(id)) versions.push([name + id + at, () => marathon.version(id, at)]);
-    for (const { id } of await marathon.pods())
-      for (const at of await marathon.podVersions(id))
-        versions.push([name + id + at, () => marathon.podVersion(id, at)]);
+    for (const { key, read } of await listVersions(createClusterClients(plan).marathon))
+      versions.push({ key: name + key, read });
   }
   // An earlier call may still be using the cache, so the result doesn't come from there.
   const current = new Map<string, string[]>();
-  const listImages = (version: StoredVersion) => [...imagesOf(version), ...readCodeVersion(version).contents];
-  for (const [key, read] of versions) current.set(key, cache.get(key) ?? listImages(await read()));
+  for (const { key, read } of versions) current.set(key, cache.get(key) ?? listImageReferences(await read()));
   cache.clear();
   for (const [key, images] of current) cache.set(key, images);
   return [...current.values()].flat();

@@ -6,6 +6,8 @@ import { engineMessage, statusOf } from '../engine/errors.ts';
 export interface OwnImages {
   /** The label that identifies them; images with the same value form a group. */
   label: string;
+  /** Another label that they must have, as `NAME=VALUE`. */
+  requiredLabel?: string;
   /** Their repository: an image that others built from one of ours inherits the label, but not the name. */
   repository(label: string): string;
   /** How many of each group are always kept. */
@@ -51,17 +53,29 @@ export function findOldTags(tags: readonly OwnTag[], used: ReadonlySet<string>, 
 
 /** Removes old images that devcluster has built, and no others. */
 export async function pruneImages(docker: Docker, kinds: readonly OwnImages[]): Promise<PruneResult> {
+  const { tags, old } = await findOldImages(docker, kinds);
+  const result = await removeTags(docker, old);
+  return { ...result, kept: tags.filter((tag) => !result.removed.includes(tag)) };
+}
+
+/** Lists all tags of these kinds, and the old ones among them. */
+export async function findOldImages(
+  docker: Docker,
+  kinds: readonly OwnImages[],
+): Promise<{ tags: OwnTag[]; old: OwnTag[] }> {
   const [tagsOfKinds, containers] = await Promise.all([
     Promise.all(kinds.map((kind) => listOwnTags(docker, kind))),
     docker.listContainers({ all: true }),
   ]);
   const used = new Set(containers.map(({ ImageID }) => ImageID));
-  const tags = tagsOfKinds.flat();
-  const old = tagsOfKinds.flatMap((found, i) => findOldTags(found, used, kinds[i]!.keep));
+  return { tags: tagsOfKinds.flat(), old: tagsOfKinds.flatMap((found, i) => findOldTags(found, used, kinds[i]!.keep)) };
+}
+
+export async function removeTags(docker: Docker, tags: readonly OwnTag[]): Promise<Omit<PruneResult, 'kept'>> {
   const removed: OwnTag[] = [];
   const notRemoved: PruneResult['notRemoved'] = [];
   let freed = 0;
-  for (const tag of old) {
+  for (const tag of tags) {
     try {
       const removals = (await docker.getImage(tag.reference).remove()) as { Deleted?: string }[];
       removed.push(tag);
@@ -71,11 +85,11 @@ export async function pruneImages(docker: Docker, kinds: readonly OwnImages[]): 
       if (statusOf(error) !== 404) notRemoved.push({ tag, reason: engineMessage(error) });
     }
   }
-  return { removed, freed, notRemoved, kept: tags.filter((tag) => !removed.includes(tag)) };
+  return { removed, freed, notRemoved };
 }
 
-async function listOwnTags(docker: Docker, { label, repository }: OwnImages): Promise<OwnTag[]> {
-  const found = await docker.listImages({ filters: { label: [label] } });
+async function listOwnTags(docker: Docker, { label, requiredLabel, repository }: OwnImages): Promise<OwnTag[]> {
+  const found = await docker.listImages({ filters: { label: requiredLabel ? [label, requiredLabel] : [label] } });
   const tags = await Promise.all(
     found.map(async ({ Id, RepoTags, Labels, Created, Size }): Promise<OwnTag[]> => {
       const group = Labels?.[label] ?? '';

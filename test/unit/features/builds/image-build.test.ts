@@ -111,6 +111,7 @@ describe('the command line of a build', () => {
     await buildImage('web:1', source, { ...optionsFor(engine), onLine: (line) => lines.push(line) });
     const args = readArguments();
     expect(args.splice(0, 5)).toEqual(['build', '--tag', 'web:1', '--label', 'devcluster.deploy.source=web']);
+    expect(args.splice(0, 2)).toEqual(['--label', expect.stringMatching(/^devcluster.deploy.state-folder=\w{12}$/)]);
     expect(args.splice(-3)).toEqual(['--file', source.dockerfile, folder]);
     return { flags: args, lines };
   }
