@@ -127,7 +127,7 @@ it('names the volumes of a node that has left, and keeps them', async ({ workspa
   expect(readVolumes(workspace)).toEqual(rows);
 });
 
-it('`prune` spares running nodes whose record is lost, and `up` brings their data back', async ({
+it('`prune` and `run` spare running nodes whose record is lost, and `up` brings their data back', async ({
   workspace,
   cluster: _,
 }) => {
@@ -135,6 +135,8 @@ it('`prune` spares running nodes whose record is lost, and `up` brings their dat
   const rows = fillVolumes(workspace, 'precious');
   rmSync(join(workspace.stateHome, 'devcluster', workspace.cluster, 'cluster.json'));
   expect((await workspace.run('prune', '--yes')).stderr).toContain(`down -c ${workspace.cluster} --yes`);
+  const temporary = await workspace.spawn('run', '-c', workspace.cluster, '--', 'true').ended;
+  expect(temporary.stderr).toContain(`An earlier cluster '${workspace.cluster}' has left data`);
   await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json();
   await expect
     .poll(async () => (await workspace.spawn('exec', '/data/db', '--', 'cat', 'data/rows').ended).stdout)

@@ -1,7 +1,8 @@
 // The first step of `up`: it checks the configuration against the stored record, and creates the record of a new cluster.
 
 import { appGraceMs } from '#protocols/devcluster/graceful-stops';
-import { amendError } from '#support/errors';
+import { adaptCommands } from '#support/command-lines';
+import { amendError, DevclusterError } from '#support/errors';
 import { adviseRecreation } from '#support/recreation-advice';
 import { chooseWording } from '#support/wording';
 import { chooseComponentEngine } from '../../components/image-sets.ts';
@@ -60,7 +61,7 @@ export async function prepareRun(context: ClusterContext, options: UpOptions): P
   const needs = (config.runtime !== 'process' && (await options.findNeeds?.())) || {};
   assertDockerSuits(config, needs);
 
-  const base = previous ?? (await createInitialRecord(context, config, keptRecord, loaded, needs));
+  const base = previous ?? (await createInitialRecord(context, config, keptRecord, options, needs));
   const closedConfig = base.runtime === 'docker' ? withDefaultIsolation(config) : config;
   const record: ClusterRecord = {
     ...base,
@@ -122,7 +123,7 @@ async function createInitialRecord(
   context: ClusterContext,
   config: ClusterConfig,
   kept: ClusterRecord | undefined,
-  loaded: LoadedConfig,
+  { loaded, owner }: UpOptions,
   needs: RuntimeNeeds,
 ): Promise<ClusterRecord> {
   const desired = await followKeptData(context, { ...loaded, config }, kept);
@@ -133,6 +134,7 @@ async function createInitialRecord(
   const record = newRecord({ name: config.name, runtime, engine, config });
   if (!kept) await assertMayUseDaemon(context, record, loaded);
   if (kept || (await hasDataWithoutRecord(context, record))) record.hasData = true;
+  if (owner && record.hasData && !kept) await assertLeftByEndedTest(context, record);
   if (runtime === 'docker') {
     const { daemons } = await loadDockerFeatures(context);
     if (daemons.remote) context.progress.note(`Docker is on another machine, at ${daemons.current.address}`);
@@ -146,6 +148,15 @@ async function createInitialRecord(
   if (needsNewAddresses(kept, config)) record.needsNewAddresses = true;
   const { allocation, removedNodeAllocations, removedNodeVolumes } = kept;
   return { ...record, allocation, removedNodeAllocations, removedNodeVolumes };
+}
+
+/** A temporary cluster would adopt an earlier one's data, and delete it at its end. @throws DevclusterError CLUSTER_EXISTS */
+async function assertLeftByEndedTest(context: ClusterContext, { name, runtime }: ClusterRecord): Promise<void> {
+  if ((await (await context.runtime(runtime)).clusters(name)).some(({ endedTest }) => endedTest !== undefined)) return;
+  throw new DevclusterError('conflict', 'CLUSTER_EXISTS', `An earlier cluster '${name}' has left data`, {
+    hint: adaptCommands`A test cluster needs a unique name: leave the name out, or choose another. \`devcluster up -c ${name}\` brings that cluster back, and \`devcluster down -c ${name} --yes\` deletes it.`,
+    details: { cluster: name },
+  });
 }
 
 /**
