@@ -63,7 +63,8 @@ async function removeLockedCluster(context: ClusterContext, name: string, option
   }
   const keepData = await offerDataToCaller(context, record, options);
   if (keepData) await assertOwnStateFolder(records.paths);
-  const mayBeInDocker = isDamaged && !hasLocalNodes(context, name);
+  const mayBeInDocker = !record && !hasLocalNodes(context, name);
+  const isLeftInDocker = mayBeInDocker && (await describeOtherOwner(context, name, options)) !== undefined;
   await runSteps(context.progress, [
     { run: () => uninstallResolver(context, name) },
     {
@@ -76,9 +77,9 @@ async function removeLockedCluster(context: ClusterContext, name: string, option
   // A damaged record would make `up` refuse the kept data.
   if (keepData && isDamaged) await records.removeFile(name);
   if (mismatch) options.onLeftBehind?.(mismatch);
-  if (mayBeInDocker) await reportSkippedDocker(context, name, options);
+  if (isDamaged && mayBeInDocker) await reportSkippedDocker(context, name, options);
   // After an earlier `down --keep-data`, only data was left, which doesn't count as a removed cluster.
-  return record?.phase !== 'kept';
+  return record?.phase !== 'kept' && !isLeftInDocker;
 }
 
 /** Whether a killed `down` has saved the data that a removal would delete. Another Docker daemon may have other data. */
@@ -110,14 +111,19 @@ async function offerDataToCaller(
 }
 
 /** Whether Docker's cluster of this name is or may be somebody else's. The user is told of that. */
-async function isLeftToOtherOwner(
+async function isLeftToOtherOwner(context: ClusterContext, name: string, options: DownOptions): Promise<boolean> {
+  const note = await describeOtherOwner(context, name, options);
+  if (note) context.progress.note(note);
+  return note !== undefined;
+}
+
+async function describeOtherOwner(
   context: ClusterContext,
   name: string,
   { isNamed = false }: DownOptions,
-): Promise<boolean> {
-  const note = await (await loadDockerFeatures(context)).daemons.describeOtherOwner(name, isNamed);
-  if (note) context.progress.note(note);
-  return note !== undefined;
+): Promise<string | undefined> {
+  if ((await context.detectDocker())?.available === false) return undefined;
+  return (await loadDockerFeatures(context)).daemons.describeOtherOwner(name, isNamed);
 }
 
 function hasLocalNodes({ records }: ClusterContext, name: string): boolean {

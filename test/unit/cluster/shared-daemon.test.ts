@@ -163,6 +163,14 @@ describe('down', () => {
     expect(countClusterParts(setup.daemon)).toBe(0);
   });
 
+  it("doesn't claim to have removed a cluster of 0.14.0 of which only the folder is left here", async () => {
+    const setup = await setUp();
+    unclaim(setup);
+    mkdirSync(setup.context.records.paths.cluster('test').folder, { recursive: true });
+    const { stdout } = await runCommand(setup.project, ['down', '--yes', '--json']);
+    expect([JSON.parse(stdout).removed, countClusterParts(setup.daemon)]).toEqual([false, allParts]);
+  });
+
   it("deletes a former container's cluster of 0.14.0 with its own state folder", async () => {
     const setup = await setUp();
     await record(setup);
