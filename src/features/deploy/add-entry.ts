@@ -11,6 +11,7 @@ import { adaptCommands, verbatim } from '#support/command-lines';
 import { amendError, DevclusterError } from '#support/errors';
 import { tryLock } from '#support/files/lock';
 import { fallBackTo } from '#support/ignored-errors';
+import { isTemporary } from '../../cluster/state/record.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import { labelEntryData } from '../catalog/data-label.ts';
 import { describeEntryDestination } from '../catalog/destination.ts';
@@ -37,6 +38,7 @@ import type { Destination } from '../targets/destination.ts';
 import { runGroupChange } from '../trash/change-group.ts';
 import { removeAfterFailedStart } from '../trash/failed-start.ts';
 import { noteEarlierData } from '../trash/notices.ts';
+import { useOwnFolders } from './internal/own-folders.ts';
 
 /** The default timeout for an entry, whose image may have to be pulled first; the help of `catalog` states it. */
 export const entryTimeoutSeconds = 600;
@@ -81,6 +83,9 @@ async function findEntry(
   const entryDestination = { ...described, reservePort };
   const prepared = await withEntry(text, lookup, async (entry) => {
     const rendered = await prepareEntry(entry, entryDestination, choices);
+    const { cluster } = destination;
+    if (cluster && isTemporary(cluster.record) && choices.isConfigured)
+      rendered.definitions = (await useOwnFolders({ context, cluster, isDryRun: false }, [rendered.definitions]))[0]!;
     if (!destination.cluster) assertImagesFilledIn(rendered.definitions);
     if (!isBuiltIn(entry)) await assertNoStrictViolations(destination, [rendered.definitions]);
     const labelled = await labelEntryData(entry, rendered, entryDestination, destination.marathon);

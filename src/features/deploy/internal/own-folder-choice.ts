@@ -27,10 +27,15 @@ export function selectOwnMounts(mounts: readonly HostMount[], ownFolders: readon
 }
 
 /** Returns one line for each folder that no earlier deployment has replaced. */
-export function describeNewFolders(mounts: readonly HostMount[], ownFolders: readonly string[]): string[] {
+export function describeNewFolders(
+  mounts: readonly HostMount[],
+  ownFolders: readonly string[],
+  isReadOnlyEnforced: boolean,
+): string[] {
+  const caution = isReadOnlyEnforced ? '' : ', but local processes can write to it even then';
   const writers = mounts.filter(({ isProjectWriter, path }) => isProjectWriter && !ownFolders.includes(path));
   return [...Map.groupBy(writers, ({ path }) => path).values()].map((group) => {
     const apps = [...new Set(group.map(({ app }) => app))].join(', ');
-    return `This temporary cluster gives ${apps} an empty folder in place of ${group[0]!.source}, so that tests can't change your files. Mount it as RO to share it.`;
+    return `This temporary cluster gives ${apps} an empty folder in place of ${group[0]!.source}, so that tests can't change your files. Mount it as RO to share it${caution}.`;
   });
 }

@@ -25,7 +25,8 @@ import { describeNewFolders, type HostMount, isKernelPath, selectOwnMounts } fro
 interface OwnFolderRun {
   context: OperationContext;
   cluster: ClusterDestination['cluster'];
-  options: Pick<PlanOptions, 'paths' | 'isConfigured' | 'listProjectPaths'>;
+  /** It is undefined if all definitions are the project's. */
+  options?: Pick<PlanOptions, 'paths' | 'isConfigured' | 'listProjectPaths'> | undefined;
   isDryRun: boolean;
 }
 
@@ -51,7 +52,8 @@ export async function useOwnFolders<D extends Definitions>(run: OwnFolderRun, fi
   const folders = await inspectFolders(run, candidates, earlier);
   const mounts = candidates.filter((mount) => folders.some(({ path }) => path === mount.path));
   if (mounts.length === 0) return [...files];
-  for (const line of describeNewFolders(mounts, earlier.folders)) context.progress.warn(line);
+  for (const line of describeNewFolders(mounts, earlier.folders, cluster.runtime.docker !== undefined))
+    context.progress.warn(line);
   if (!run.isDryRun) {
     await createFolders(run, root, folders);
     await writeFileAtomic(storeFile, JSON.stringify(addReplaced(earlier, mounts)));
@@ -104,6 +106,7 @@ async function createProjectFileTest(
   { context: { cwd }, cluster, options }: OwnFolderRun,
   projectFolder: string,
 ): Promise<(file: Definitions) => boolean> {
+  if (!options) return () => true;
   // Only the configuration can name a command that prints definitions.
   const isConfigured = options.isConfigured || options.paths.some((path) => typeof path !== 'string');
   const paths = [
