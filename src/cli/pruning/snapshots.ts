@@ -24,9 +24,17 @@ export async function chooseSnapshots(
     description: sanitizeForTerminal(`It has the data of ${snapshot.apps.join(', ')}.`, false),
   }));
   context.progress.note('`down` has left these snapshots. Each may be the only copy of its data.');
-  return runPrompts(context, (prompts) =>
-    prompts.checkbox({ message: 'Which ones should be deleted?', choices, loop: false, pageSize: 12 }),
-  );
+  return runPrompts(context, async (prompts) => {
+    const picked = await prompts.checkbox({
+      message: 'Which ones should be deleted?',
+      choices,
+      loop: false,
+      pageSize: 12,
+    });
+    // A space or an `a` in a command that was typed ahead picks snapshots too.
+    const message = `Delete ${picked.length === 1 ? 'this snapshot' : `these ${picked.length} snapshots`} for good?`;
+    return picked.length > 0 && (await prompts.confirm({ message, default: false })) ? picked : [];
+  });
 }
 
 /** @returns the snapshots that are removed */

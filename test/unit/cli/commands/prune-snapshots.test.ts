@@ -40,6 +40,16 @@ it('removes none unless the user picks one', async () => {
   expect(terminal.readOutput()).not.toContain('mine');
 });
 
+it('removes none after a command that was typed into the list', async () => {
+  const { project, store, all } = await setUpSnapshots();
+  const terminal = startInFakeTerminal(project, 'prune');
+  await terminal.sees(question);
+  terminal.type('a\r');
+  await terminal.sees('Delete these 2 snapshots for good?');
+  terminal.type('\r');
+  expect([await terminal.ended, store.listNames()]).toEqual([0, all]);
+});
+
 it('removes the picked one, even if the user has declined the other leftovers', async () => {
   const { project, store, paths, older, run } = await setUpSnapshots();
   mkdirSync(paths.cluster('lost').folder);
@@ -48,6 +58,8 @@ it('removes the picked one, even if the user has declined the other leftovers', 
   terminal.type('n\r');
   await terminal.sees(question);
   terminal.type(' \r');
+  await terminal.sees('Delete this snapshot for good?');
+  terminal.type('y\r');
   expect([await terminal.ended, store.listNames()]).toEqual([0, [older, 'mine']]);
   expect((await run('prune --json')).code).toBe(exitCodes.usage);
 });
@@ -58,5 +70,7 @@ it('keeps a picked one that was replaced during the question', async () => {
   await terminal.sees(question);
   copyFileSync(store.pathOf(older), store.pathOf(newer));
   terminal.type(' \r');
+  await terminal.sees('Delete this snapshot for good?');
+  terminal.type('y\r');
   expect([await terminal.ended, store.listNames()]).toEqual([0, all]);
 });
