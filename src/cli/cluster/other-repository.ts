@@ -33,7 +33,7 @@ export async function assertSameRepository(
   const message = context.env.DEVCLUSTER_NAME
     ? `DEVCLUSTER_NAME selects '${cluster}', which belongs to the project in ${owner}`
     : `The cluster '${cluster}' belongs to the project in ${owner}`;
-  const hint = `${await adviseOwnCluster(context, scope)}, or add \`-c ${cluster}\` to change '${cluster}'.`;
+  const hint = `${await adviseOwnCluster(context, scope)}.\nWith \`-c ${cluster}\`, the command changes that project's apps and data, and \`up\` takes its cluster over.`;
   throw new DevclusterError('conflict', 'OTHER_PROJECT', message, { hint, details: { cluster } });
 }
 

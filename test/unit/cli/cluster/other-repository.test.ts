@@ -41,7 +41,8 @@ it.each(['up', 'deploy', 'down --yes', 'remove /web --yes'])(
     const { at, findRefusal } = await createRepositories();
     expect(await findRefusal('blog', line)).toBe(
       `The cluster 'test' belongs to the project in ${at('shop')}\n` +
-        "To give this project its own cluster, set `name: blog` in devcluster.yml, or add `-c test` to change 'test'.",
+        'To give this project its own cluster, set `name: blog` in devcluster.yml.\n' +
+        "With `-c test`, the command changes that project's apps and data, and `up` takes its cluster over.",
     );
   },
 );
