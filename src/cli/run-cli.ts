@@ -175,8 +175,7 @@ async function runCommand(io: CliIo, request: CommandRequest, context: CommandCo
     await assertNoOptionKeptByNpx(context, command);
   }
   if (!commandsWithoutKeyWarning.includes(command.name)) await warnOfUnknownKeys(context, configSources(context));
-  if (needsOwnerCheck(request))
-    await (await import('./cluster/wrong-cluster.ts')).checkClusterOwner(context, command, wouldStartTasks(request));
+  if (needsOwnerCheck(request)) await (await import('./cluster/wrong-cluster.ts')).checkClusterOwner(context, command);
   if (wouldStartTasks(request)) await (await import('./cluster/isolation-guard.ts')).assertMayStartTasks(context);
   const module = await loadCommand(command.name);
   io.setFollowing?.(options.follow === true || options.watch === true || command.name === 'events');

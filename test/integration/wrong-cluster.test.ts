@@ -1,7 +1,7 @@
 /** @module-tag release */
 // The guards against acting on a cluster that the user hasn't meant. unit/cli has their cases that need no cluster.
 import { execFile, execSync } from 'node:child_process';
-import { mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect } from 'vitest';
 import { openSecretStore } from '../../src/features/secrets/cluster-secrets.ts';
@@ -35,6 +35,21 @@ it('refuses the second of two repositories that run `up --wait` at once', async 
     }),
   );
   expect(results.map(({ stdout }) => JSON.parse(stdout).error?.code).sort()).toEqual(['OTHER_PROJECT', undefined]);
+});
+
+it('keeps a cluster for a project that is moved after its `up`', async ({ workspace }) => {
+  const at = (name: string) => join(workspace.folder, name);
+  for (const name of ['shop', 'blog']) {
+    await mkdir(at(name));
+    await writeFile(join(at(name), 'devcluster.yml'), `name: ${workspace.cluster}`);
+  }
+  await workspace
+    .with({ folder: at('shop') })
+    .run(...up, '--json')
+    .json();
+  await rename(at('shop'), at('moved'));
+  expect((await workspace.with({ folder: at('blog') }).run('down', '--yes')).code).toBe(6);
+  expect((await workspace.with({ folder: at('moved') }).run(...up)).code).toBe(0);
 });
 
 describe('a second clone', () => {

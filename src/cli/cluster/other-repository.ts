@@ -1,19 +1,23 @@
 // A cluster belongs to one repository. Another one would replace its apps of the same ids, and get their volumes.
-import { basename } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { adaptCommands, verbatim } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
-import { findCheckout } from '#support/files/checkout';
+import { folderContains } from '#support/files/links';
 import { publishIgnoredError } from '#support/ignored-errors';
 import { findLatestProject } from '../../cluster/state/checkouts.ts';
 import { withClusterLock } from '../../cluster/state/lock.ts';
 import { type ClusterRecord, isTemporary } from '../../cluster/state/record.ts';
+import { isSameRepository, type Repository, toStoredRepository } from '../../cluster/state/repository.ts';
 import { mayRunIncompatibleNode } from '../../compatibility/node-programs.ts';
 import { maxClusterNameLength } from '../../config/names.ts';
 import type { Scope } from '../../config/scope.ts';
-import { isSameRepository } from '../../features/checkout/same-repository.ts';
+import { locateRepository, readRepository } from '../../features/checkout/read-repository.ts';
 import { openHandover } from '../../features/down/handover.ts';
 import type { CommandContext } from '../table/spec.ts';
 import { toClusterContext } from './open-cluster.ts';
+
+/** What a record, or the handover of a removed cluster, says about the owner. */
+type Ownership = Pick<ClusterRecord, 'repository' | 'configFolder' | 'configFolders'>;
 
 /**
  * `run` and the library select a temporary cluster on purpose, so it may be used from any folder. A removed cluster still
@@ -27,20 +31,44 @@ export async function assertSameRepository(
 ): Promise<void> {
   const { cluster, isClusterNamed } = scope;
   if (isClusterNamed || (record && isTemporary(record))) return;
-  const { projectFolder, configFolders } = record ? {} : openHandover(context.env, cluster).read();
-  const owner = findLatestProject(record ?? { configFolder: projectFolder, configFolders });
-  if (!owner || !isInOtherRepository(scope, owner)) return;
+  const { projectFolder, ...handover } = record ? {} : openHandover(context.env, cluster).read();
+  const owner = describeOtherOwner(scope, record ?? { ...handover, configFolder: projectFolder });
+  if (!owner) return;
   const message = context.env.DEVCLUSTER_NAME
-    ? `DEVCLUSTER_NAME selects '${cluster}', which belongs to the project in ${owner}`
-    : `The cluster '${cluster}' belongs to the project in ${owner}`;
+    ? `DEVCLUSTER_NAME selects '${cluster}', which belongs to ${owner}`
+    : `The cluster '${cluster}' belongs to ${owner}`;
   const hint = `${await adviseOwnCluster(context, scope)}.\nWith \`-c ${cluster}\`, the command changes that project's apps and data, and \`up\` takes its cluster over.`;
   throw new DevclusterError('conflict', 'OTHER_PROJECT', message, { hint, details: { cluster } });
 }
 
-/** A command without a configuration file may be meant for any cluster, unless git shows two repositories. */
-function isInOtherRepository({ projectFolder, checkout }: Scope, owner: string): boolean {
-  if (projectFolder === undefined && !(checkout.isVersioned && findCheckout(owner).isVersioned)) return false;
-  return !isSameRepository(projectFolder ?? checkout.folder, owner);
+/** @returns undefined if the cluster is free, or belongs to the command's repository */
+function describeOtherOwner(scope: Scope, ownership: Ownership): string | undefined {
+  const { repository: recorded } = ownership;
+  // The records of 0.14.0 and earlier only have folders.
+  const latestProject = findLatestProject(ownership);
+  const ownerFolder = recorded?.folder ?? latestProject;
+  if (ownerFolder === undefined) return undefined;
+  const [own, present] = [locateRepository(findOwnFolder(scope)), locateRepository(ownerFolder)];
+  const { id, isVersioned } = recorded ?? present;
+  // A command without a configuration file may be meant for any cluster, unless git shows two repositories.
+  if (own.id === id || (scope.projectFolder === undefined && !(own.isVersioned && isVersioned))) return undefined;
+  const isGone = recorded !== undefined && present.id !== recorded.id;
+  if (isSameRepository(readRepository(own.folder), isGone ? recorded : readRepository(ownerFolder))) return undefined;
+  const folder = latestProject && folderContains(ownerFolder, latestProject) ? latestProject : ownerFolder;
+  return isGone ? `the project that was in ${ownerFolder}` : `the project in ${folder}`;
+}
+
+/** Returns the repository that a project's `up` records. Git is only asked if that is another checkout than the last time. */
+export function identifyProject(scope: Scope, recorded: Repository | undefined): Repository | undefined {
+  if (scope.projectFolder === undefined) return recorded;
+  const { id, folder, isVersioned } = locateRepository(findOwnFolder(scope));
+  const isKnown = recorded?.id === id && recorded.folder === folder && (!isVersioned || recorded.commits.length > 0);
+  return isKnown ? recorded : toStoredRepository(readRepository(folder));
+}
+
+/** One configuration file above several repositories makes them one project, with their worktrees. */
+function findOwnFolder({ file, projectFolder, checkout }: Scope): string {
+  return file !== undefined && projectFolder !== undefined ? dirname(file) : checkout.folder;
 }
 
 async function adviseOwnCluster(context: CommandContext, scope: Scope): Promise<string> {
@@ -62,16 +90,21 @@ async function proposeName(context: CommandContext, selected: string, folder: st
   }
 }
 
-/** Gives a free cluster to the first project that starts tasks in it. While another command has it locked, the next one does. */
+/**
+ * Gives a free cluster to the first project that deploys to it, or to a repository without a configuration file. While
+ * another command has the cluster locked, the next deployment does that.
+ */
 export async function claimFreeCluster(context: CommandContext, scope: Scope, record: ClusterRecord): Promise<void> {
-  const { cluster, projectFolder, isClusterNamed } = scope;
-  if (!projectFolder || isClusterNamed || isTemporary(record) || findLatestProject(record)) return;
+  const { cluster, projectFolder, checkout, isClusterNamed } = scope;
+  // Writing an earlier release's record would hide that its nodes need an `up`.
+  const isFree = (each: ClusterRecord) =>
+    !each.repository && !isTemporary(each) && !findLatestProject(each) && !mayRunIncompatibleNode(each);
+  if (isClusterNamed || !(projectFolder || checkout.isVersioned) || !isFree(record)) return;
   const { records } = toClusterContext(context);
+  const repository = toStoredRepository(readRepository(findOwnFolder(scope)));
   const claim = async () => {
     const latest = await records.read(cluster);
-    // Writing an earlier release's record would hide that its nodes need an `up`, which also names the project.
-    if (latest && !findLatestProject(latest) && !mayRunIncompatibleNode(latest))
-      await records.write({ ...latest, configFolders: [...(latest.configFolders ?? []), projectFolder] });
+    if (latest && isFree(latest)) await records.write({ ...latest, repository });
   };
   const lock = { command: verbatim('devcluster'), wait: false };
   await withClusterLock(records.paths, cluster, lock, claim).catch(publishIgnoredError);

@@ -37,18 +37,14 @@ export function findNameConflict(scope: Scope, record: ClusterRecord | undefined
 }
 
 /** Precedes the commands whose row has `actsOnCluster`. It leaves a wrong target or configuration for the command to report. */
-export async function checkClusterOwner(
-  context: CommandContext,
-  command: CommandSpec,
-  startsTasks: boolean,
-): Promise<void> {
+export async function checkClusterOwner(context: CommandContext, command: CommandSpec): Promise<void> {
   if ('findTarget' in context && (await context.targetChoice.isInEffect().catch(fallBackTo(true)))) return;
   const scope = await resolveScope(context).catch(fallBackTo(undefined));
   if (!scope) return;
   const record = await readRecordIfIntact(context, scope.cluster);
   if (command.relaysStderr && record && (await isScriptedInSecondClone(context, record))) return;
   await warnOfOtherProject(context, scope, record);
-  if (startsTasks && record) await claimFreeCluster(context, scope, record);
+  if (command.name === 'deploy' && record) await claimFreeCluster(context, scope, record);
 }
 
 /** Whether a script uses this project's own cluster, which was set up from another checkout. */

@@ -13,7 +13,7 @@ import { configSources } from '../cluster/configuration.ts';
 import { shouldWaitForCtrlC } from '../cluster/countdown.ts';
 import { findFormerClusters, warnOfFormerClusters } from '../cluster/former-clusters.ts';
 import { readRecordIfIntact, toClusterContext } from '../cluster/open-cluster.ts';
-import { assertSameRepository } from '../cluster/other-repository.ts';
+import { assertSameRepository, identifyProject } from '../cluster/other-repository.ts';
 import { warnOfOutdatedApps } from '../cluster/outdated-apps.ts';
 import { loadConfigOrRecorded } from '../cluster/recorded-configuration.ts';
 import { waitBeforeChangingOtherProject, warnOfOtherProject } from '../cluster/wrong-cluster.ts';
@@ -54,7 +54,10 @@ export async function startAndReport(command: Context<'up'>, stepOptions: StepOp
     ...toBringUpOptions(context, loaded),
     selection,
     firstAttempt,
-    assertMayChange: (latest) => assertSameRepository(context, scope, latest),
+    async claim(latest) {
+      await assertSameRepository(context, scope, latest);
+      return identifyProject(scope, latest?.repository);
+    },
   }).catch(async (error: unknown) => {
     await warnOfFormerClusters(context, formerClusters, error);
     throw error;

@@ -106,9 +106,9 @@ export function findOwnerFolder(record: CheckoutFields): string | undefined {
   return toProjectFolder(record, record.nestedWorktree ?? findConfigFolder(record));
 }
 
-/** Returns the folder that decides whose the cluster is: that of the latest `up` or, if that is gone, an earlier one. */
+/** Returns the folder of the latest `up`'s configuration file or, if that is gone, of an earlier one. */
 export function findLatestProject(record: CheckoutFields): string | undefined {
-  return findOwnerFolder(record) ?? listProjectFolders(record).at(-1);
+  return toProjectFolder(record, findConfigFolder(record)) ?? listProjectFolders(record).at(-1);
 }
 
 /** Whether `up` has set the cluster up from the project in this folder, given as a real path. */

@@ -16,6 +16,7 @@ import type { DockerDaemon } from '../../runtime/types.ts';
 import type { Allocation, ClusterPlan, NodeAllocation } from '../../topology/types.ts';
 import { registerServiceCredentials } from '../access/credentials.ts';
 import type { ClusterOwner } from './owner.ts';
+import type { Repository } from './repository.ts';
 import { fromStoredNames, toStoredNames } from './stored-names.ts';
 
 /**
@@ -47,6 +48,8 @@ export interface ClusterRecord extends Stamped {
   configFile?: string | undefined;
   /** Every `configFolder` and `nestedWorktree` that the cluster has had. Read these fields with `checkouts.ts`. */
   configFolders?: readonly string[] | undefined;
+  /** The repository that the cluster belongs to. A record of 0.14.0 or earlier lacks it. */
+  repository?: Repository | undefined;
   /** Is set as long as every `up` has had the cluster's name from -c or DEVCLUSTER_NAME, in place of its project's own. */
   isNameOverridden?: true | undefined;
   /** The linked worktree in which the latest `up` ran, if `configFile` lies above it. */

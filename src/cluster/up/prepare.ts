@@ -48,7 +48,7 @@ export async function prepareRun(context: ClusterContext, options: UpOptions): P
   const startedMs = performance.now();
   const storedRecord = await readRecordAfterRemoval(context, loaded.config.name);
   assertSameOwner(storedRecord, owner);
-  await options.assertMayChange?.(storedRecord);
+  const repository = (await options.claim?.(storedRecord)) ?? storedRecord?.repository;
   const daemonMismatch = await assertInCurrentDaemon(context, storedRecord);
 
   const config = applyStoredOverrides(loaded, storedRecord);
@@ -69,6 +69,7 @@ export async function prepareRun(context: ClusterContext, options: UpOptions): P
     registeredAgents,
     gate: previous?.gate ?? chooseGate({ ...base, config }, keptRecord),
     ...recordCheckout(loaded, storedRecord),
+    repository,
     overrides: { ...storedRecord?.overrides, ...loaded.overrides },
     isOpenedByVariable: loaded.isOpenedByVariable,
     ...(owner && { owner }),

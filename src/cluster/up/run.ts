@@ -19,8 +19,11 @@ export interface UpOptions {
   owner?: ClusterOwner;
   /** Whether the owner's cluster must stop, and may be removed by the next job, if this job's container is killed. */
   endsWithJob?: boolean;
-  /** Is called with the lock held, since another command may have created the cluster in the meantime. */
-  assertMayChange?: (record: ClusterRecord | undefined) => Promise<void>;
+  /**
+   * Returns the repository that the cluster is to belong to, or refuses the command. It is called with the lock held, since
+   * another command may have created the cluster in the meantime.
+   */
+  claim?: (record: ClusterRecord | undefined) => Promise<ClusterRecord['repository']>;
   /** Is called when a new cluster's record and folder exist, before anything is started. */
   onRecordCreated?: () => void;
   /** Is only called if `auto` chooses a new cluster's runtime. */

@@ -117,6 +117,7 @@ async function rescue(
       await handover.write({
         projectFolder: record && findOwnerFolder(record),
         configFolders: record?.configFolders,
+        repository: record?.repository,
         snapshot,
       });
     if (record && outcome.saved) {

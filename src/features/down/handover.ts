@@ -8,6 +8,7 @@ import { listFolderIfExists, makeFolder, removeEmptyFolders, writeFileAtomic } f
 import { removeTree } from '#support/files/remove-tree';
 import type { Variables } from '#support/processes/variables';
 import { createSecretStore, type SecretStore } from '../../cluster/data/secret-store.ts';
+import type { Repository } from '../../cluster/state/repository.ts';
 import { checkClusterName, clusterNamePattern } from '../../config/names.ts';
 import { statePaths } from '../../runtime/paths.ts';
 
@@ -16,6 +17,7 @@ interface HandoverInfo {
   projectFolder?: string | undefined;
   /** All checkouts that used it, as in its record. */
   configFolders?: readonly string[] | undefined;
+  repository?: Repository | undefined;
   snapshot?: string | undefined;
 }
 

@@ -1,6 +1,6 @@
 import { execSync } from 'node:child_process';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { createRecordStore } from '../../../../src/cluster/state/record.ts';
 import { openHandover } from '../../../../src/features/down/handover.ts';
 import { createProject } from '../recorded-cluster.ts';
@@ -57,6 +57,7 @@ it('accepts another repository that names the cluster with -c', async () => {
   expect(await findRefusal('blog', 'restart-app /web -c test')).toBeUndefined();
 });
 
+const clone = 'rm -rf blog && git clone -q shop blog && git -C blog remote remove origin';
 const setOrigins = (own: string, other: string) =>
   `git -C shop remote add origin ${own} && git -C blog remote add origin ${other}`;
 
@@ -67,7 +68,10 @@ it.each([
   ['a clone by another port', setOrigins('ssh://git@example.com:2222/a/b.git', 'https://example.com/a/b/'), false],
   ['another repository of that server', setOrigins('git@example.com:a/b.git', 'git@example.com:a/c.git'), true],
   ['a project outside git', 'rm -rf blog/.git', true],
-  ['any project once the owner is gone', 'rm -rf shop', false],
+  ['any project, if only a missing folder is recorded', 'rm -rf shop', false],
+  ['a fork', `${clone} && ${setOrigins('git@example.com:a/b.git', 'git@example.com:me/b.git')}`, false],
+  ['a copy of a template', `${clone} && ${setOrigins('git@example.com:a/b.git', 'git@example.com:a/c.git')}`, true],
+  ['a remote of another name', `${setOrigins('x:a/b', 'x:a/b')} && git -C blog remote rename origin up`, false],
 ])('decides on %s', async (_, script, isRefused) => {
   const { findRefusal } = await createRepositories(script);
   expect((await findRefusal('blog')) !== undefined).toBe(isRefused);
@@ -82,6 +86,13 @@ it.each([
   Object.assign(env, { DEVCLUSTER_NAME: 'test' });
   const advice = expect.stringMatching(/unset DEVCLUSTER_NAME and run `devcluster init -c blog`/);
   expect(await findRefusal('blog')).toEqual(isRefused ? advice : undefined);
+});
+
+it('accepts a worktree that finds the same file, above several repositories', async () => {
+  const { findRefusal } = await createRepositories(
+    'rm -rf shop/.git && git -C blog rm -q devcluster.yml && git -C blog -c user.name=a -c user.email=a@example.com commit -qm none && git -C blog worktree add -q ../shop/fix',
+  );
+  expect(await findRefusal('shop/fix')).toBeUndefined();
 });
 
 it('keeps the owner after the clone of the latest `up` was deleted', async () => {
@@ -99,13 +110,47 @@ it('gives a cluster that two repositories have set up to the later one', async (
   ]);
 });
 
-it('gives a free cluster to the first project that starts tasks in it', async () => {
-  const { at, setUpFrom, findRefusal } = await createRepositories();
-  await setUpFrom();
-  expect([await findRefusal('blog'), await findRefusal('shop')]).toEqual([
-    undefined,
-    expect.stringContaining(at('blog')),
-  ]);
+describe('a free cluster', () => {
+  async function deployFromShop(script?: string) {
+    const repositories = await createRepositories(script);
+    await repositories.setUpFrom();
+    Object.assign(repositories.env, { DEVCLUSTER_NAME: 'test' });
+    expect(await repositories.findRefusal('shop', 'deploy')).toBeUndefined();
+    return repositories;
+  }
+
+  it.each(['true', 'rm */devcluster.yml', 'rm -rf */.git'])(
+    'goes to the first that deploys, after `%s`',
+    async (script) => {
+      const { at, findRefusal } = await deployFromShop(script);
+      expect(await findRefusal('blog')).toContain(`the project in ${at('shop')}`);
+    },
+  );
+
+  it.each([
+    ['is moved', 'mv shop moved', 'moved', 'blog'],
+    [
+      'is deleted, but has a clone',
+      'git clone -q shop copy && git -C copy remote remove origin && rm -rf shop',
+      'copy',
+      'blog',
+    ],
+    ['has left its folder to another one', 'mv shop moved && mv blog shop', 'moved', 'shop'],
+  ])('then stays with that repository if it %s', async (_, script, own, other) => {
+    const { at, findRefusal } = await deployFromShop();
+    execSync(script, { cwd: at('.') });
+    expect(await findRefusal(own)).toBeUndefined();
+    expect(await findRefusal(other)).toContain(`the project that was in ${at('shop')}`);
+  });
+
+  it.each([
+    ['is moved', 'mv shop moved', 'moved'],
+    ['becomes a repository', `cd shop && git init -q && ${commit} first`, 'shop'],
+  ])('stays with a project outside git that %s', async (_, script, own) => {
+    const { at, findRefusal } = await deployFromShop('rm -rf shop/.git');
+    execSync(script, { cwd: at('.') });
+    expect([await findRefusal(own), await findRefusal('blog')]).toEqual([undefined, expect.any(String)]);
+  });
 });
 
 it('keeps the owner of a removed cluster whose data waits for the next `up`', async () => {
