@@ -52,18 +52,18 @@ function describeOtherOwner(scope: Scope, ownership: Ownership): string | undefi
   const { id, isVersioned } = recorded ?? present;
   // A command without a configuration file may be meant for any cluster, unless git shows two repositories.
   if (own.id === id || (scope.projectFolder === undefined && !(own.isVersioned && isVersioned))) return undefined;
+  // A recorded folder may be a worktree that has found its file above it.
+  if (!recorded && present.folder !== present.mainFolder && folderContains(own.folder, present.folder))
+    return undefined;
   const isGone = recorded !== undefined && present.id !== recorded.id;
   if (isSameRepository(readRepository(own.folder), isGone ? recorded : readRepository(ownerFolder))) return undefined;
   const folder = latestProject && folderContains(ownerFolder, latestProject) ? latestProject : ownerFolder;
   return isGone ? `the project that was in ${ownerFolder}` : `the project in ${folder}`;
 }
 
-/** Returns the repository that a project's `up` records. Git is only asked if that is another checkout than the last time. */
-export function identifyProject(scope: Scope, recorded: Repository | undefined): Repository | undefined {
-  if (scope.projectFolder === undefined) return recorded;
-  const { id, folder, isVersioned } = locateRepository(findOwnFolder(scope));
-  const isKnown = recorded?.id === id && recorded.folder === folder && (!isVersioned || recorded.commits.length > 0);
-  return isKnown ? recorded : toStoredRepository(readRepository(folder));
+/** Returns the repository that an `up` records. Without a configuration file, `up` leaves the cluster to its owner. */
+export function identifyProject(scope: Scope): Repository | undefined {
+  return scope.projectFolder === undefined ? undefined : toStoredRepository(readRepository(findOwnFolder(scope)));
 }
 
 /** One configuration file above several repositories makes them one project, with their worktrees. */

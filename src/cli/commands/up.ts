@@ -56,7 +56,7 @@ export async function startAndReport(command: Context<'up'>, stepOptions: StepOp
     firstAttempt,
     async claim(latest) {
       await assertSameRepository(context, scope, latest);
-      return identifyProject(scope, latest?.repository);
+      return identifyProject(scope);
     },
   }).catch(async (error: unknown) => {
     await warnOfFormerClusters(context, formerClusters, error);

@@ -20,7 +20,7 @@ export function isSameRepository(one: Repository, other: Repository): boolean {
   const names = (from: Repository, to: Repository) => from.remotes.includes(to.mainFolder);
   if (one.id === other.id || names(one, other) || names(other, one) || overlaps(one.remotes, other.remotes))
     return true;
-  if (one.commits.length === 0 || other.commits.length === 0) return one.folder === other.folder;
+  if (one.commits.length === 0 || other.commits.length === 0) return one.mainFolder === other.mainFolder;
   // A repository that was made from a template shares its commits too, but unlike a fork, it has another name.
   const [own, others] = [listHostedNames(one), listHostedNames(other)];
   return overlaps(one.commits, other.commits) && (own.length === 0 || others.length === 0 || overlaps(own, others));

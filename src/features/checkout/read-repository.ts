@@ -30,7 +30,8 @@ export function readRepository(start: string): Repository {
 
 /** One repository has several addresses, such as `git@example.com:shop.git` and `https://token@example.com/shop`. */
 function normalizeAddress(url: string): string {
-  return omitGitEnding(url.replace(/^([a-z+]+:\/\/)?([^/]*@)?|\?.*/g, '').replace(/^([^/:]+):(\d+\/|\/)?/, '$1/'));
+  const address = url.replace(/^(?![./]).*@/, '').replace(/^.*:\/\/|\?.*/g, '');
+  return omitGitEnding(address.replace(/^([^/:]+):(\d+\/|\/)?/, '$1/'));
 }
 
 const omitGitEnding = (path: string): string => path.replace(/\/?(\.git)?\/?$/, '');

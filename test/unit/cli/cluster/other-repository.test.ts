@@ -89,10 +89,13 @@ it.each([
 });
 
 it('accepts a worktree that finds the same file, above several repositories', async () => {
-  const { findRefusal } = await createRepositories(
-    'rm -rf shop/.git && git -C blog rm -q devcluster.yml && git -C blog -c user.name=a -c user.email=a@example.com commit -qm none && git -C blog worktree add -q ../shop/fix',
+  const { at, env, records, findRefusal } = await createRepositories(
+    `rm -rf shop/.git && cd blog && mv devcluster.yml other && ${commit} moved && git worktree add -q ../shop/fix`,
   );
   expect(await findRefusal('shop/fix')).toBeUndefined();
+  await records.remove('test');
+  await openHandover(env, 'test').write({ projectFolder: at('shop/fix'), snapshot: 'down-1' });
+  expect(await findRefusal('shop')).toBeUndefined();
 });
 
 it('keeps the owner after the clone of the latest `up` was deleted', async () => {
@@ -144,8 +147,18 @@ describe('a free cluster', () => {
   });
 
   it.each([
+    'https://me:p@ss/w0rd@example.com/a',
+    'gcrypt::https://me:w0rd@example.com/a',
+    's3://me:w0rd@example.com/a',
+  ])('records the remote %s without its password', async (url) => {
+    const { records } = await deployFromShop(`git -C shop remote add origin ${url}`);
+    expect((await records.read('test'))!.repository!.remotes).toEqual(['example.com/a']);
+  });
+
+  it.each([
     ['is moved', 'mv shop moved', 'moved'],
     ['becomes a repository', `cd shop && git init -q && ${commit} first`, 'shop'],
+    ['gets a worktree', `cd shop && git init -q && ${commit} first && git worktree add -q ../fix`, 'fix'],
   ])('stays with a project outside git that %s', async (_, script, own) => {
     const { at, findRefusal } = await deployFromShop('rm -rf shop/.git');
     execSync(script, { cwd: at('.') });
