@@ -45,8 +45,8 @@ export function takeoverLockName(cluster: string): string {
 }
 
 /** The empty volume that shows which state folder owns the cluster. */
-export function ownerMarkName(cluster: string, ownerId: string): string {
-  return `devcluster-${cluster}.owner.${ownerId}`;
+export function ownerMarkName(cluster: string, digest: string): string {
+  return `devcluster-${cluster}.owner.${digest}`;
 }
 
 /** The empty volume that marks a named network as needed by the cluster. */

@@ -99,6 +99,8 @@ export type UnitEvent =
 
 export interface AllocationRequest {
   cluster: string;
+  /** JSON of the repository that the cluster belongs to, which Docker keeps beside the data. */
+  repository?: string | undefined;
   /** In order; `control` nodes need the ports of ZooKeeper, master and Marathon. */
   nodes: readonly { name: string; control: boolean; taskPorts?: number }[];
   /** For a cluster that moves to other addresses or ports: the nodes that must keep their task ports. */
@@ -287,6 +289,11 @@ export interface DockerDaemons {
    * @internal
    */
   describeOtherOwner(cluster: string, isNamed: boolean): Promise<string | undefined>;
+  /**
+   * Returns the `repository` of the cluster's latest allocation.
+   * @internal
+   */
+  fetchRepository(cluster: string): Promise<string | undefined>;
   /** Lists what the current daemon has of a cluster. */
   fetchContent(cluster: string): Promise<DaemonContent>;
   probeOther(daemon: DockerDaemon, cluster: string, signal: AbortSignal): Promise<OtherDaemon>;

@@ -1,7 +1,8 @@
 /** @module-tag release */
 import { once } from 'node:events';
-import { rm } from 'node:fs/promises';
+import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { createRecordStore, type PlannedRecord } from '../../src/cluster/state/record.ts';
 import { openEngine } from '../../src/runtime/docker/engine/engine.ts';
@@ -51,4 +52,21 @@ describe.skipIf(none)("a cluster's record", () => {
     await up();
     expect((await readRecord()).allocation.nodes[0]!.taskPorts).toEqual(taskPorts);
   });
+});
+
+test.skipIf(none)('only its own repository takes back a cluster whose state folder is lost', async () => {
+  const workspace = await createDockerWorkspace();
+  onTestFinished(() => workspace.close());
+  async function upIn(name: string) {
+    const folder = join(workspace.folder, name);
+    await mkdir(folder, { recursive: true });
+    await writeFile(join(folder, 'devcluster.yml'), '{ nodes: 1, samples: false }');
+    const { stdout } = await workspace
+      .with({ folder, env: { DEVCLUSTER_NAME: workspace.cluster } })
+      .run('up', '--json');
+    return JSON.parse(stdout).error?.code;
+  }
+  expect(await upIn('shop')).toBeUndefined();
+  await rm(workspace.stateHome, { recursive: true });
+  expect([await upIn('blog'), await upIn('shop')]).toEqual(['OTHER_PROJECT', undefined]);
 });

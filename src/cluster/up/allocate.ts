@@ -78,6 +78,7 @@ async function reserveInRuntime(run: UpRun, record: ClusterRecord): Promise<Allo
   const { config, engine, allocation, removedNodeAllocations = [], needsNewAddresses, phase } = record;
   const request = {
     ...buildAllocationRequest(config, engine, record.gate),
+    repository: JSON.stringify(record.repository),
     canFallBack: canFallBack(run),
     ...(run.options.endsWithJob && { isTemporary: true }),
     yieldsToFixedPorts: record.worktreeOf !== undefined,

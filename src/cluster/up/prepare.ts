@@ -1,8 +1,7 @@
 // The first step of `up`: it checks the configuration against the stored record, and creates the record of a new cluster.
 
 import { appGraceMs } from '#protocols/devcluster/graceful-stops';
-import { adaptCommands } from '#support/command-lines';
-import { amendError, DevclusterError } from '#support/errors';
+import { amendError } from '#support/errors';
 import { adviseRecreation } from '#support/recreation-advice';
 import { chooseWording } from '#support/wording';
 import { chooseComponentEngine } from '../../components/image-sets.ts';
@@ -33,6 +32,7 @@ import {
 import { createEarlierLocalNodesError, hasEarlierLocalNodes } from './earlier-local-nodes.ts';
 import { createEarlierUpstreamNodesError, hasEarlierUpstreamNodes } from './earlier-upstream-nodes.ts';
 import { assertDataCanBeIsolated, createProcessClusterError } from './isolation.ts';
+import { adoptLeftData } from './left-data.ts';
 import { omitProxyPasswords } from './proxy-passwords.ts';
 import { findRemoteEngineError } from './remote-engine.ts';
 import type { UpOptions, UpRun } from './run.ts';
@@ -48,7 +48,7 @@ export async function prepareRun(context: ClusterContext, options: UpOptions): P
   const startedMs = performance.now();
   const storedRecord = await readRecordAfterRemoval(context, loaded.config.name);
   assertSameOwner(storedRecord, owner);
-  const repository = (await options.claim?.(storedRecord)) ?? storedRecord?.repository;
+  const claimant = await options.claim?.(storedRecord);
   const daemonMismatch = await assertInCurrentDaemon(context, storedRecord);
 
   const config = applyStoredOverrides(loaded, storedRecord);
@@ -69,7 +69,7 @@ export async function prepareRun(context: ClusterContext, options: UpOptions): P
     registeredAgents,
     gate: previous?.gate ?? chooseGate({ ...base, config }, keptRecord),
     ...recordCheckout(loaded, storedRecord),
-    repository,
+    repository: claimant ?? (storedRecord ?? base).repository,
     overrides: { ...storedRecord?.overrides, ...loaded.overrides },
     isOpenedByVariable: loaded.isOpenedByVariable,
     ...(owner && { owner }),
@@ -124,9 +124,10 @@ async function createInitialRecord(
   context: ClusterContext,
   config: ClusterConfig,
   kept: ClusterRecord | undefined,
-  { loaded, owner }: UpOptions,
+  options: UpOptions,
   needs: RuntimeNeeds,
 ): Promise<ClusterRecord> {
+  const { loaded } = options;
   const desired = await followKeptData(context, { ...loaded, config }, kept);
   const docker = await context.detectDocker(desired);
   const { runtime, engine, explanation } = chooseRuntimeAndEngine({ ...desired, needs }, docker);
@@ -135,12 +136,10 @@ async function createInitialRecord(
   const record = newRecord({ name: config.name, runtime, engine, config });
   if (!kept) await assertMayUseDaemon(context, record, loaded);
   if (kept || (await hasDataWithoutRecord(context, record))) record.hasData = true;
-  if (owner && record.hasData && !kept) await assertLeftByEndedTest(context, record);
+  if (record.hasData && !kept) record.repository = await adoptLeftData(context, record, options);
   if (runtime === 'docker') {
     const { daemons } = await loadDockerFeatures(context);
     if (daemons.remote) context.progress.note(`Docker is on another machine, at ${daemons.current.address}`);
-    if (record.hasData && !kept)
-      context.progress.note(`Continuing with the apps and data that an earlier cluster '${record.name}' has left`);
     record.marathonPrincipal = record.hasData ? kept?.marathonPrincipal : newMarathonPrincipal;
     record.dockerDaemon = kept ? kept.dockerDaemon : daemons.current;
   }
@@ -149,15 +148,6 @@ async function createInitialRecord(
   if (needsNewAddresses(kept, config)) record.needsNewAddresses = true;
   const { allocation, removedNodeAllocations, removedNodeVolumes } = kept;
   return { ...record, allocation, removedNodeAllocations, removedNodeVolumes };
-}
-
-/** A temporary cluster would adopt an earlier one's data, and delete it at its end. @throws DevclusterError CLUSTER_EXISTS */
-async function assertLeftByEndedTest(context: ClusterContext, { name, runtime }: ClusterRecord): Promise<void> {
-  if ((await (await context.runtime(runtime)).clusters(name)).some(({ endedTest }) => endedTest !== undefined)) return;
-  throw new DevclusterError('conflict', 'CLUSTER_EXISTS', `An earlier cluster '${name}' has left data`, {
-    hint: adaptCommands`A test cluster needs a unique name: leave the name out, or choose another. \`devcluster up -c ${name}\` brings that cluster back, and \`devcluster down -c ${name} --yes\` deletes it.`,
-    details: { cluster: name },
-  });
 }
 
 /**

@@ -47,6 +47,7 @@ import { fetchListInForce, inspectRouter } from './network/router.ts';
 import { readVolumeFile } from './node-files.ts';
 import { findOwner } from './ownership/find-owner.ts';
 import { mayDelete } from './ownership/judge.ts';
+import { fetchMarkedRepository } from './ownership/mark.ts';
 import { removeOwnCluster } from './ownership/removal.ts';
 import { inspectClusterPorts, openClusterPorts } from './ports.ts';
 import { reserveInDocker } from './reserve.ts';
@@ -200,6 +201,7 @@ function createDaemons({ engine, paths }: DockerRuntimeState, env: RuntimeOption
       const owner = await findOwner(engine, cluster, paths.cluster(cluster).folder);
       return mayDelete(owner, isNamed) ? undefined : describeLeftCluster(cluster, owner);
     },
+    fetchRepository: (cluster) => engine.with((docker) => fetchMarkedRepository(docker, cluster)),
     fetchContent: (cluster) => engine.with((docker) => fetchDaemonContent(docker, cluster, env)),
     probeOther: (daemon, cluster, signal) => probeOtherDaemon(daemon, cluster, { env, signal }),
   };

@@ -237,7 +237,16 @@ async function takeOverName(
 /** Creates the cluster's network and volumes. */
 async function createNetworkAndVolumes(
   docker: Docker,
-  { cluster, nodes, subnet: fixed, programs, isIpv4Only, isIsolated, dockerNetworks = [] }: AllocationRequest,
+  {
+    cluster,
+    repository,
+    nodes,
+    subnet: fixed,
+    programs,
+    isIpv4Only,
+    isIsolated,
+    dockerNetworks = [],
+  }: AllocationRequest,
   stored: Allocation | undefined,
   options: { folder: string; local: boolean; forwarded: boolean; subpaths: SubpathChoice },
 ): Promise<{ subnet: Subnet; volumes: NodeVolume[] }> {
@@ -255,7 +264,7 @@ async function createNetworkAndVolumes(
   });
   const volumes = nodes.map(({ name }) => ensureNodeVolume(docker, { cluster, folder }, name, subpaths));
   const ports = forwarded ? [ensureForwarderVolume(docker, { cluster, folder })] : [];
-  await settleAll<unknown>([markAsOwn(docker, cluster, folder), network, ...volumes, ...ports]);
+  await settleAll<unknown>([markAsOwn(docker, cluster, folder, repository), network, ...volumes, ...ports]);
   // These come after the cluster's own network, so that the engine doesn't choose its subnet for them.
   await ensureNamedNetworks(docker, { cluster, folder }, dockerNetworks, { isIsolated });
   return { subnet: await network, volumes: await Promise.all(volumes) };

@@ -169,6 +169,7 @@ export function fakeDockerRuntime(features: Partial<DockerFeatures> = {}): FakeR
       current: { address, resolvedAddress: address },
       findOtherJobError: async () => undefined,
       describeOtherOwner: async () => undefined,
+      fetchRepository: async () => undefined,
       fetchContent: async () => ({ containers: [], volumes: [] }),
       probeOther: () => Promise.reject(new Error('there is no other daemon')),
     },

@@ -15,6 +15,8 @@ export const dockerLabels = {
   ciJob: 'devcluster.ci-job',
   /** This label is on an empty volume. It has the id that the owner's state folder has too. */
   owner: 'devcluster.owner',
+  /** This label is on the same volume. It has JSON of the repository that the cluster belongs to, if there is one. */
+  repository: 'devcluster.repository',
   /** This label is on a node's volume whose subpaths tasks mount. It outlasts a lost record, as the data does. */
   mountsSubpaths: 'devcluster.mounts-subpaths',
   /** On an agent's own volume: the id of the container whose folder was copied into it. */
