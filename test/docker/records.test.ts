@@ -5,6 +5,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { createRecordStore, type PlannedRecord } from '../../src/cluster/state/record.ts';
+import { networkName } from '../../src/components/docker-names.ts';
 import { openEngine } from '../../src/runtime/docker/engine/engine.ts';
 import { removeFromDocker } from '../../src/runtime/docker/remove.ts';
 import { skipped } from '../support/skipped.ts';
@@ -67,6 +68,10 @@ test.skipIf(none)('only its own repository takes back a cluster whose state fold
     return JSON.parse(stdout).error?.code;
   }
   expect(await upIn('shop')).toBeUndefined();
+  // A repair marks the cluster again.
+  await workspace.run('stop', '--json').json();
+  await openEngine(process.env).with((docker) => docker.getNetwork(networkName(workspace.cluster)).remove());
+  await workspace.run('start', '--json').json();
   await rm(workspace.stateHome, { recursive: true });
   expect([await upIn('blog'), await upIn('shop')]).toEqual(['OTHER_PROJECT', undefined]);
 });

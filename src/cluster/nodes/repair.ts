@@ -20,7 +20,7 @@ export async function repairMissingParts(
   if (!(await reportMissingParts(context, runtime, record.plan, mismatch)))
     return recordCurrentDaemon(context, cluster);
   const { config, engine } = record;
-  const allocation = await runtime.reserve(buildAllocationRequest(config, engine, record.gate), record.allocation);
+  const allocation = await runtime.reserve(buildAllocationRequest(config, engine, record), record.allocation);
   await pullImages(context, runtime, record);
   // In the same subnet, the nodes keep their addresses, so the stored plan is still right.
   if (allocation.subnet === record.allocation.subnet) return recordCurrentDaemon(context, cluster);

@@ -77,8 +77,7 @@ async function reserveInRuntime(run: UpRun, record: ClusterRecord): Promise<Allo
   const runtime = await context.runtime(record.runtime);
   const { config, engine, allocation, removedNodeAllocations = [], needsNewAddresses, phase } = record;
   const request = {
-    ...buildAllocationRequest(config, engine, record.gate),
-    repository: JSON.stringify(record.repository),
+    ...buildAllocationRequest(config, engine, record),
     canFallBack: canFallBack(run),
     ...(run.options.endsWithJob && { isTemporary: true }),
     yieldsToFixedPorts: record.worktreeOf !== undefined,
@@ -119,11 +118,12 @@ function findRemovedNodeAllocations(record: ClusterRecord, current: Allocation):
 export function buildAllocationRequest(
   config: ClusterConfig,
   engine: Engine,
-  gate?: ClusterRecord['gate'],
+  { gate, repository }: Pick<ClusterRecord, 'gate' | 'repository'> = {},
 ): AllocationRequest {
   const upstreamComponents = listUpstreamComponents(config, engine);
   return {
     cluster: config.name,
+    repository: JSON.stringify(repository),
     nodes: config.nodes.map(({ name, control, taskPorts }) => ({
       name,
       control,
