@@ -108,7 +108,7 @@ it('names the volumes of a node that has left, and keeps them', async ({ workspa
     const folder = join(workspace.folder, `with-${nodes}`);
     mkdirSync(folder);
     writeFileSync(join(folder, 'devcluster.yml'), `nodes: ${nodes}\nsamples: false\n`);
-    return workspace.with({ folder });
+    return workspace.with({ folder, cluster: workspace.cluster });
   });
   await first!.run('up', '--json').json();
   const onNode = (id: string, node: string) => volumeApp(id, { constraints: [['node', 'IS', node]] });

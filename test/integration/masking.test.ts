@@ -46,7 +46,7 @@ async function createProject(name: string, apps: object[], settings: object = {}
   await mkdir(folder);
   await writeFile(join(folder, 'marathon.json'), JSON.stringify(apps));
   await writeFile(join(folder, 'devcluster.yml'), JSON.stringify({ apps: ['marathon.json'], variables, ...settings }));
-  return workspace.with({ folder, env: toEnv(fromShell) });
+  return workspace.with({ folder, cluster: workspace.cluster, env: toEnv(fromShell) });
 }
 
 async function readOutput(from: Shell, ...args: string[]): Promise<string> {

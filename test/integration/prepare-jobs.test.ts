@@ -33,7 +33,7 @@ function createProject(command: string, fields: { id?: string; [name: string]: u
   configure(command);
   const log = join(folder, 'log');
   const readLog = async () => (existsSync(log) ? readFileSync(log, 'utf8').trim().split('\n').join(' ') : '');
-  const { run, spawn } = workspace.with({ folder });
+  const { run, spawn } = workspace.with({ folder, cluster: workspace.cluster });
   return { id, folder, write, configure, readLog, run, spawn };
 }
 

@@ -45,7 +45,7 @@ function createProject(script = 'true', item: { onSave?: boolean } = {}) {
   mkdirSync(folder);
   configure(script);
   save({ V: '1' });
-  const { run, spawn } = workspace.with({ folder });
+  const { run, spawn } = workspace.with({ folder, cluster: workspace.cluster });
   const readLog = async () => (existsSync(log) ? readFileSync(log, 'utf8').trim().split('\n').join(' ') : '');
   return {
     ...{ id, parent, write, configure, save, run, spawn, readLog },
@@ -163,7 +163,9 @@ describe('prepare', () => {
     expect(await deployAfter('trash', 'restore', database)).toBe('1 1 1');
     expect(await deployAfter('apps')).toBe('1 1 1');
     await run('snapshot', 'save', 'old', '--json').json();
-    const due = new RegExp(`warning: \`prepare\` of .*${id}.* is due.* \`devcluster deploy --prepare\` runs it`);
+    const due = new RegExp(
+      `warning: \`prepare\` of .*${id}.* is due.* \`devcluster -c \\S+ deploy --prepare\` runs it`,
+    );
     expect((await run('snapshot', 'restore', 'old')).stderr).toMatch(due);
     await run('remove', database, '--json').json();
     expect((await run('trash', 'restore', database)).stderr).toMatch(due);

@@ -39,12 +39,16 @@ export interface Shell {
    * of tasks, and whatever goes on until Ctrl-C.
    */
   spawn(...args: string[]): SpawnedCommand;
-  /** Returns a shell with another folder, further variables, or standard input for spawned commands. */
-  with(changes: { folder?: string; env?: Record<string, string>; input?: string | undefined }): Shell;
+  /**
+   * Returns a shell with another folder, further variables, or standard input for spawned commands. With `cluster`, each
+   * command has `-c`, which separate projects need to share one cluster.
+   */
+  with(changes: { folder?: string; cluster?: string; env?: Record<string, string>; input?: string | undefined }): Shell;
 }
 
 interface ShellOptions {
   folder: string;
+  cluster?: string;
   environment: Readonly<Record<string, string | undefined>>;
   input?: string | undefined;
   uid?: number | undefined;
@@ -57,9 +61,11 @@ interface ShellOptions {
 }
 
 export function createShell(options: ShellOptions): Shell {
+  const toLine = (args: string[]) => (options.cluster ? ['-c', options.cluster, ...args] : args);
   return {
-    run: (...args) => (options.needsProcess ? spawnCommand(options, args) : addJson(runInProcess(options, args), args)),
-    spawn: (...args) => spawnCommand(options, args),
+    run: (...args) =>
+      options.needsProcess ? spawnCommand(options, toLine(args)) : addJson(runInProcess(options, toLine(args)), args),
+    spawn: (...args) => spawnCommand(options, toLine(args)),
     with: ({ env, ...changes }) =>
       createShell({ ...options, ...changes, environment: { ...options.environment, ...env } }),
   };
