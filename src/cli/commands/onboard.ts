@@ -11,7 +11,7 @@ import { findFile } from '../../config/load.ts';
 import { projectNames } from '../../features/definitions/files.ts';
 import type { DeploymentOutcome } from '../../features/rollout/wait.ts';
 import { storeSecrets } from '../../features/secrets/cluster-secrets.ts';
-import { extractSecret } from '../../features/secrets/configured.ts';
+import { extractSecret, storeGivenSecret } from '../../features/secrets/configured.ts';
 import { configSources, readConfiguration } from '../cluster/configuration.ts';
 import { openCluster, readRecordIfIntact, toClusterContext } from '../cluster/open-cluster.ts';
 import { warnOfOutdatedApps } from '../cluster/outdated-apps.ts';
@@ -295,15 +295,15 @@ function captureOutput(output: Output): { output: Output; texts: string[]; docum
  */
 async function promptForSecrets(context: CommandContext, needed: readonly string[] = []): Promise<void> {
   const cluster = await openCluster(context);
-  const { store, sources } = await storeSecrets(context, cluster, await readSecretSources(context, cluster));
+  const { store, sources, stale } = await storeSecrets(context, cluster, await readSecretSources(context, cluster));
   const missing: string[] = [];
   for (const name of new Set([...Object.keys(sources), ...needed.map(secretPath)]))
-    if (!(await store.has(name))) missing.push(name);
+    if (stale.includes(name) || !(await store.has(name))) missing.push(name);
   if (missing.length === 0) return;
   context.progress.note(`Enter the missing secrets, which are stored for this cluster only: ${missing.join(', ')}`);
   for (const name of missing) {
     const value = extractSecret(await readSecretInput(context, `Value of ${name}:`), context.progress.warn);
-    if (value.length > 0) await store.set(name, value);
+    if (value.length > 0) await storeGivenSecret(store, { sources }, name, value);
   }
   await cluster.runtime.docker?.copyFilesToNodes(cluster.plan);
 }

@@ -4,7 +4,12 @@ import { readTextFile, resolveUserPath } from '#support/files/text-file';
 import { warnOfDaemonMismatch } from '../../cluster/daemon/mismatch.ts';
 import { checkSecretName, noSuchSecret, secretPath } from '../../cluster/data/secret-store.ts';
 import { openSecretStore, storeSecrets } from '../../features/secrets/cluster-secrets.ts';
-import { describeSource, extractSecret, type SecretSources } from '../../features/secrets/configured.ts';
+import {
+  describeSource,
+  extractSecret,
+  type SecretSources,
+  storeGivenSecret,
+} from '../../features/secrets/configured.ts';
 import { parseDotenv } from '../../features/secrets/dotenv.ts';
 import { type CliCluster, openCluster } from '../cluster/open-cluster.ts';
 import { announceCluster } from '../cluster/wrong-cluster.ts';
@@ -48,7 +53,7 @@ async function set(context: Context<'secret'>, cluster: CliCluster): Promise<voi
   const store = openSecretStore(context, cluster.plan.name);
   const changed = await store.has(name);
   if (changed) await announceCluster(context);
-  await store.set(name, value);
+  await storeGivenSecret(store, await readSecretSources(context, cluster), name, value);
   await cluster.runtime.docker?.copyFilesToNodes(cluster.plan);
   const text = `The secret '${name}' is ${changed ? 'changed' : 'set'}.`;
   context.output.result({ name, changed }, await withRestartHint(cluster, [path], text));
@@ -68,7 +73,8 @@ async function importFile(context: Context<'secret'>, cluster: CliCluster): Prom
   for (const name of names) checkSecretName(name);
   const store = openSecretStore(context, cluster.plan.name);
   if ((await Promise.all(names.map((name) => store.has(name)))).includes(true)) await announceCluster(context);
-  for (const [name, value] of values) await store.set(name, value);
+  const sources = await readSecretSources(context, cluster);
+  for (const [name, value] of values) await storeGivenSecret(store, sources, name, value);
   await cluster.runtime.docker?.copyFilesToNodes(cluster.plan);
   const summary = names.length === 0 ? `${file} holds no values.` : `Imported ${names.join(', ')}.`;
   context.output.result({ imported: names }, await withRestartHint(cluster, names, summary));

@@ -2,7 +2,7 @@ import { chmod, readFile, rm, rmdir, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError, systemCode } from '#support/errors';
-import { makeFolder, writeFileAtomic } from '#support/files/file-io';
+import { makeFolder, readTextIfExists, writeFileAtomic } from '#support/files/file-io';
 import { listTree } from '#support/files/list-tree';
 import { publishIgnoredError } from '#support/ignored-errors';
 import { listLongLines } from '#support/secrets/mask';
@@ -14,14 +14,21 @@ export interface SecretInfo {
   changedAt: string;
 }
 
+/** What is known about where a stored value has come from. */
+export interface SecretOrigin {
+  /** Whether it has come from a `fallbackEnv`. */
+  isFallback?: boolean | undefined;
+  /** The configured `file` in whose place the user has given it. */
+  replacedFile?: string | undefined;
+}
+
 /** A cluster's secrets: a folder of mode 0700 with a file of mode 0600 for each, which the agents read. */
 export interface SecretStore {
   list(): Promise<SecretInfo[]>;
   has(name: string): Promise<boolean>;
   /** @throws DevclusterError usage for an invalid name */
-  set(name: string, value: string | Buffer, options?: { isFallback: boolean }): Promise<void>;
-  /** Whether the stored value has come from a `fallbackEnv`. */
-  isFallback(name: string): Promise<boolean>;
+  set(name: string, value: string | Buffer, origin?: SecretOrigin): Promise<void>;
+  readOrigin(name: string): Promise<SecretOrigin>;
   /** @throws DevclusterError notFound */
   read(name: string): Promise<Buffer>;
   /** @returns whether the secret existed */
@@ -40,7 +47,10 @@ const isSecretPath = (path: string) => path.split('/').every((segment) => segmen
 /** @param folder the store's folder, which is created when the first secret is set */
 export function createSecretStore(folder: string): SecretStore {
   const fileOf = (name: string) => join(folder, checkSecretName(name));
-  const markerOf = (name: string) => join(dirname(fileOf(name)), `.${basename(fileOf(name))}.fallback`);
+  const markerOf = (name: string, kind: 'fallback' | 'replaces') =>
+    join(dirname(fileOf(name)), `.${basename(fileOf(name))}.${kind}`);
+  const writeMarker = (file: string, text: string | undefined) =>
+    text === undefined ? rm(file, { force: true }) : writeFileAtomic(file, text, 0o600);
   const has = async (name: string) => (await readModifiedTime(fileOf(name))) !== undefined;
   const list = async (): Promise<SecretInfo[]> => {
     const names = (await listTree(folder)).map(({ path }) => path);
@@ -55,8 +65,11 @@ export function createSecretStore(folder: string): SecretStore {
   return {
     has,
     list,
-    isFallback: async (name) => (await readModifiedTime(markerOf(name))) !== undefined,
-    async set(name, value, options) {
+    readOrigin: async (name) => ({
+      isFallback: (await readModifiedTime(markerOf(name, 'fallback'))) !== undefined,
+      replacedFile: await readTextIfExists(markerOf(name, 'replaces')),
+    }),
+    async set(name, value, origin) {
       const file = fileOf(name);
       if (process.platform === 'darwin') assertNoCaseConflict(secretPath(name), await list());
       await makeFolder(folder, 0o700);
@@ -69,7 +82,8 @@ export function createSecretStore(folder: string): SecretStore {
           if (stored) await recordPastValue(folder, secretPath(name)).catch(publishIgnoredError);
           await writeFileAtomic(file, value, 0o600);
         }
-        await (options?.isFallback ? writeFileAtomic(markerOf(name), '', 0o600) : rm(markerOf(name), { force: true }));
+        await writeMarker(markerOf(name, 'fallback'), origin?.isFallback ? '' : undefined);
+        await writeMarker(markerOf(name, 'replaces'), origin?.replacedFile);
       } catch (error) {
         if (!['EEXIST', 'ENOTDIR', 'EISDIR'].includes(systemCode(error) ?? '')) throw error;
         throw new DevclusterError('conflict', 'SECRET_IN_THE_WAY', `'${name}' can't be both a secret and a folder`, {
@@ -90,7 +104,8 @@ export function createSecretStore(folder: string): SecretStore {
       const existed = await has(name);
       if (existed) {
         await recordPastValue(folder, secretPath(name)).catch(publishIgnoredError);
-        for (const file of [fileOf(name), markerOf(name)]) await rm(file, { force: true });
+        for (const file of [fileOf(name), markerOf(name, 'fallback'), markerOf(name, 'replaces')])
+          await rm(file, { force: true });
       }
       await removeEmptyParents(fileOf(name), folder);
       return existed;
@@ -103,7 +118,7 @@ export async function copyMissingSecrets(source: SecretStore, destination: Secre
   const copied: string[] = [];
   for (const { name } of await source.list()) {
     if (await destination.has(name)) continue;
-    await destination.set(name, await source.read(name), { isFallback: await source.isFallback(name) });
+    await destination.set(name, await source.read(name), await source.readOrigin(name));
     copied.push(name);
   }
   return copied;

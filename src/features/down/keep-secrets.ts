@@ -26,6 +26,6 @@ export async function keepUnsourcedSecrets(
   const sources = { ...((await readSecretSources?.()) ?? recorded), env };
   const names = await listUnsourcedSecrets(store, storedNames, sources);
   if (names.length > 0) await assertOwnStateFolder(statePaths(env));
-  for (const each of names) await kept.set(each, await store.read(each), { isFallback: await store.isFallback(each) });
+  for (const each of names) await kept.set(each, await store.read(each), await store.readOrigin(each));
   return names;
 }

@@ -43,12 +43,15 @@ async function assertSecretsAvailable(
   if (!cluster) return assertTargetResolvesSecrets(destination, firstReference.where);
   checkEngines(context, cluster.plan, definitions);
   const configured = (await destination.secretSources?.()) ?? { sources: {}, folder: context.cwd };
-  const { store, problems } = await storeSecrets(context, cluster, configured);
+  const { store, problems, stale } = await storeSecrets(context, cluster, configured);
   const messagesByMissingName = new Map<string, string>();
-  for (const { source, secrets } of definitions)
-    for (const [name, at] of secrets)
-      if (!messagesByMissingName.has(name) && !(await store.has(name)))
-        messagesByMissingName.set(name, `${source}, at ${at}: there is no secret '${name}'`);
+  for (const file of definitions)
+    for (const [name, at] of file.secrets) {
+      const where = `${file.source}, at ${at}`;
+      if (!(await store.has(name))) messagesByMissingName.getOrInsert(name, `${where}: there is no secret '${name}'`);
+      else if (stale.includes(secretPath(name)) && isNeededNow(file, name))
+        messagesByMissingName.getOrInsert(name, `${where}: the stored value of '${name}' may be outdated`);
+    }
   const names = [...messagesByMissingName.keys()];
   if (names.length === 0) return assertVariablesAreText(store, definitions);
   if (!destination.secretSources) assertNoneIsConfigured(names, cluster.record.config.secrets);
@@ -59,6 +62,13 @@ async function assertSecretsAvailable(
     hint: `${advice} where it is under \`secrets\` in ${nameSettings()}.`,
     details: { secrets: names },
   });
+}
+
+/** A suspended app needs no secret. A job's own variables come without an app. */
+function isNeededNow(file: RenderedDefinitions, name: string): boolean {
+  const apps = allApps(file);
+  const usedPaths = apps.flatMap(({ definition }) => usedSecrets(definition)).map(({ source }) => secretPath(source));
+  return apps.length === 0 || usedPaths.includes(secretPath(name));
 }
 
 /**

@@ -106,7 +106,11 @@ async function copyMainCheckoutSecrets({ context, cluster }: DeployPhase): Promi
   if (!worktreeOf || cluster.outcome !== 'created' || cluster.existing === 'data') return;
   const { copySecretsFrom, openSecretStore } = await import('../secrets/cluster-secrets.ts');
   for (const store of [openSecretStore(context, worktreeOf), openHandover(context.env, worktreeOf).secrets])
-    await copySecretsFrom(context, { store, origin: `from '${worktreeOf}'` }, cluster);
+    await copySecretsFrom(
+      context,
+      { store, origin: `from '${worktreeOf}'`, replaced: cluster.record.config.secrets },
+      cluster,
+    );
 }
 
 async function storeSecretsOrWarn({ context, cluster, loaded }: DeployPhase): Promise<void> {

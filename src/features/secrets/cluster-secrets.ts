@@ -14,7 +14,7 @@ import { statePaths } from '../../runtime/paths.ts';
 import type { OperationContext } from '../context.ts';
 import { allApps, type Definitions } from '../definitions/definition.ts';
 import { secretVariables } from '../definitions/secret-references.ts';
-import { type SecretSources, storeConfiguredSecrets } from './configured.ts';
+import { type SecretSources, type StoredSecrets, storeConfiguredSecrets, storeGivenSecret } from './configured.ts';
 
 /**
  * The store of a cluster's secrets. Root can't add secrets to another user's cluster, since that user couldn't read
@@ -25,9 +25,9 @@ export function openSecretStore({ env }: Pick<OperationContext, 'env'>, cluster:
   const store = createSecretStore(paths.cluster(cluster).secretsDir);
   return {
     ...store,
-    async set(name, value, options) {
+    async set(name, value, origin) {
       await assertOwnStateFolder(paths);
-      await store.set(name, value, options);
+      await store.set(name, value, origin);
     },
   };
 }
@@ -37,25 +37,31 @@ export async function storeSecrets(
   context: OperationContext,
   { record, runtime }: OpenCluster,
   { sources: sourcesByName, folder }: SecretSources,
-): Promise<Pick<SecretSources, 'sources'> & { store: SecretStore; problems: string[] }> {
+): Promise<Pick<SecretSources, 'sources'> & StoredSecrets & { store: SecretStore }> {
   const store = openSecretStore(context, record.name);
   const sources = Object.fromEntries(Object.entries(sourcesByName).map(([name, source]) => [secretPath(name), source]));
   const environment = { env: context.env, folder, warn: context.progress.warn };
-  const { changed, problems } = await storeConfiguredSecrets(store, sources, environment);
-  if (changed.length > 0) await runtime.docker?.copyFilesToNodes(record.plan);
-  return { sources, store, problems };
+  const stored = await storeConfiguredSecrets(store, sources, environment);
+  if (stored.changed.length > 0) await runtime.docker?.copyFilesToNodes(record.plan);
+  return { ...stored, sources, store };
 }
 
 /**
  * Gives a cluster a copy of the secrets that it lacks.
  * @param origin follows the number of secrets in the message
+ * @param replaced has the files that the copies stand in for, such as ignored ones that a new worktree lacks
  */
 export async function copySecretsFrom(
   context: OperationContext,
-  { store, origin }: { store: SecretStore; origin: string },
+  { store, origin, replaced }: { store: SecretStore; origin: string; replaced?: SecretSources['sources'] },
   { record, runtime }: OpenCluster,
 ): Promise<void> {
-  const { length } = await copyMissingSecrets(store, openSecretStore(context, record.name));
+  const destination = openSecretStore(context, record.name);
+  const names = await copyMissingSecrets(store, destination);
+  for (const name of names)
+    if (replaced && !(await store.readOrigin(name)).isFallback)
+      await storeGivenSecret(destination, { sources: replaced }, name, await store.read(name));
+  const { length } = names;
   if (length === 0) return;
   await runtime.docker?.copyFilesToNodes(record.plan);
   context.progress.note(`Copied ${length === 1 ? '1 secret' : `${length} secrets`} ${origin}.`);

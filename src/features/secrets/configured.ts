@@ -17,21 +17,27 @@ interface SecretEnvironment extends Pick<SecretSources, 'folder'> {
   warn?: (message: string) => void;
 }
 
-/**
- * Copies the configured secrets to the store, where agents find them. A secret whose source can't be read keeps its
- * stored value.
- * @returns the names of the secrets that changed, and a message for each one that couldn't be read
- */
+export interface StoredSecrets {
+  changed: string[];
+  /** A message for each secret whose source can't be read. */
+  problems: string[];
+  /** The secrets whose file can't be read, and whose stored value wasn't given in its place. No app may start with one. */
+  stale: string[];
+}
+
+/** Copies the configured secrets to the store, where agents find them. A source that can't be read changes nothing there. */
 export async function storeConfiguredSecrets(
   store: SecretStore,
   configured: Readonly<Record<string, SecretSource>>,
   environment: SecretEnvironment,
-): Promise<{ changed: string[]; problems: string[] }> {
-  const changed: string[] = [];
-  const problems: string[] = [];
+): Promise<StoredSecrets> {
+  const { changed, problems, stale }: StoredSecrets = { changed: [], problems: [], stale: [] };
   for (const [name, source] of Object.entries(configured)) {
     const value = await readSource(source, environment).catch(async (error: unknown) => {
-      const kept = (await store.has(name)) ? '; its stored value is used' : '';
+      const isStored = await store.has(name);
+      const isStale = isStored && 'file' in source && (await store.readOrigin(name)).replacedFile !== source.file;
+      if (isStale) stale.push(name);
+      const kept = isStored && !isStale ? '; its stored value is used' : '';
       problems.push(`the secret '${name}' can't be read: ${messageOf(error)}${kept}`);
       return undefined;
     });
@@ -40,11 +46,26 @@ export async function storeConfiguredSecrets(
     if (stored?.equals(value)) continue;
     // The fallback may be another secret's variable, so it doesn't replace a value that the user has chosen.
     const isFallback = 'env' in source && environment.env[source.env] === undefined;
-    if (isFallback && stored && !(await store.isFallback(name))) continue;
+    if (isFallback && stored && !(await store.readOrigin(name)).isFallback) continue;
     await store.set(name, value, { isFallback });
     changed.push(name);
   }
-  return { changed, problems };
+  return { changed, problems, stale };
+}
+
+/** Stores a value that the user has given, which then stands in for the secret's configured file while that is missing. */
+export function storeGivenSecret(
+  store: SecretStore,
+  { sources }: Pick<SecretSources, 'sources'>,
+  name: string,
+  value: string | Buffer,
+): Promise<void> {
+  const source = findSource(sources, name);
+  return store.set(name, value, { replacedFile: source && 'file' in source ? source.file : undefined });
+}
+
+function findSource(sources: SecretSources['sources'], name: string): SecretSource | undefined {
+  return Object.entries(sources).find(([each]) => secretPath(each) === secretPath(name))?.[1];
 }
 
 /** Lists the stored secrets that have no source, or whose source lacks their value. */
@@ -55,7 +76,7 @@ export async function listUnsourcedSecrets(
 ): Promise<string[]> {
   const names: string[] = [];
   for (const name of storedNames) {
-    const source = Object.entries(sources).find(([each]) => secretPath(each) === name)?.[1];
+    const source = findSource(sources, name);
     const copy = source && (await readSource(source, environment).catch(fallBackTo(undefined)));
     if (!copy?.equals(await store.read(name))) names.push(name);
   }

@@ -42,7 +42,7 @@ describe('the size limit', () => {
     await truncate(await save('dump', ''), 200_000_000);
     expect(await storeConfiguredSecrets(store, { DUMP: { file: 'dump' } }, { env: {}, folder })).toEqual({
       changed: [],
-      problems: ["the secret 'DUMP' can't be read: dump: it is larger than 16 MB; its stored value is used"],
+      problems: ["the secret 'DUMP' can't be read: dump: it is larger than 16 MB"],
     });
     expect((await store.read('DUMP')).length).toBe(17 << 20);
   });

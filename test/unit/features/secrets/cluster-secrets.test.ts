@@ -41,5 +41,5 @@ it('copies the secrets that another cluster lacks, and remembers which came from
     'fallback',
     'of the worktree',
   ]);
-  expect(await worktree.isFallback('db/key')).toBe(true);
+  expect((await worktree.readOrigin('db/key')).isFallback).toBe(true);
 });
