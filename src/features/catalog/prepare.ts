@@ -17,8 +17,9 @@ import { listInitialOptions } from './data-info.ts';
 import type { EntryDestination } from './destination.ts';
 import type { CatalogEntry } from './entry.ts';
 import { isBuiltIn } from './find.ts';
-import { catalogLabels, entryId, entryNameOf, findInstalledEntry, hostOf } from './installed.ts';
+import { catalogLabels, entryId, entryNameOf, findInstalledEntry, hostOf, type InstalledEntry } from './installed.ts';
 import { choosePassword } from './internal/choose-password.ts';
+import { sortDeletedOptions } from './internal/deleted-options.ts';
 import { readOptions } from './internal/options.ts';
 import { findPrograms } from './internal/programs.ts';
 import { generatePassword, getsRandomPassword, randomPassword, toEarlierDefaults } from './password.ts';
@@ -49,6 +50,8 @@ export interface EntryChoices {
   takenPorts?: readonly number[];
   /** Whether the settings are those of devcluster.yml. */
   isConfigured?: boolean;
+  /** The options that devcluster.yml has set before. Those that `settings` lacks return to their defaults. */
+  earlierOptions?: readonly string[] | undefined;
   /** Returns the password for new data. A preview passes a stand-in. */
   generate?: () => string;
 }
@@ -61,7 +64,7 @@ export interface EntryChoices {
 export async function prepareEntry(
   entry: CatalogEntry,
   destination: EntryDestination,
-  { name = entry.name, settings = [], takenPorts = [], ...choices }: EntryChoices = {},
+  { name = entry.name, settings = [], takenPorts = [], earlierOptions = [], ...choices }: EntryChoices = {},
 ): Promise<PreparedEntry> {
   const id = entryId(name);
   const installedEntry = findInstalledEntry(destination.apps, id);
@@ -75,12 +78,17 @@ export async function prepareEntry(
       },
     );
   const programs = destination.containers ? {} : requirePrograms(entry, destination.env);
-  const notes: string[] = [];
   const requested = readOptions(entry, settings);
-  const login = await planPassword(entry, id, destination, { ...choices, requested });
-  const userOptions: Record<string, OptionValue> = { ...installedEntry?.options, ...requested, ...login.options };
+  const deleted = earlierOptions.filter((option) => !Object.hasOwn(requested, option));
+  const { reset, notes } = planDeletions(entry, installedEntry, deleted, destination);
+  const login = await planPassword(entry, id, destination, {
+    ...choices,
+    requested: reset.includes('password') ? { ...requested, password: randomPassword } : requested,
+  });
+  const kept = Object.entries(installedEntry?.options ?? {}).filter(([option]) => !reset.includes(option));
+  const userOptions: Record<string, OptionValue> = { ...Object.fromEntries(kept), ...requested, ...login.options };
   if (userOptions.password === randomPassword) delete userOptions.password;
-  if (!destination.containers && !installedEntry && userOptions.port === undefined)
+  if (!destination.containers && (!installedEntry || reset.includes('port')) && userOptions.port === undefined)
     Object.assign(
       userOptions,
       await choosePortOption(entry, destination, takenPorts, (port) =>
@@ -106,6 +114,23 @@ export async function prepareEntry(
     notes,
     warnings,
   };
+}
+
+/** @returns the deleted options that return to their defaults, and a note about the others */
+function planDeletions(
+  entry: CatalogEntry,
+  installed: InstalledEntry | undefined,
+  deleted: readonly string[],
+  { apps, containers }: EntryDestination,
+): { reset: string[]; notes: string[] } {
+  const app = installed && apps.find(({ id }) => isIdInGroup(id, installed.id));
+  if (!app) return { reset: [], notes: [] };
+  const { reset, fixed } = sortDeletedOptions(entry, { ...installed, app }, deleted, containers ? 'docker' : 'process');
+  const values = fixed.map((name) =>
+    name === 'password' ? 'its `password`' : `\`${name}: ${installed.options[name]}\``,
+  );
+  const note = `${installed.id} keeps ${values.join(' and ')}, which devcluster.yml no longer sets, since its data depends on that. A new cluster gets the default.`;
+  return { reset, notes: fixed.length > 0 ? [note] : [] };
 }
 
 /** Returns the option and the labels that store the entry's password. */

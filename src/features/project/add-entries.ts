@@ -39,7 +39,12 @@ export async function addEntries(
     const add = () =>
       addOne(context, destination, entry, {
         ...entryOptions,
-        wish: { settings, takenPorts, isConfigured: true },
+        wish: {
+          settings,
+          takenPorts,
+          isConfigured: true,
+          earlierOptions: destination.cluster?.record.earlierEntryOptions?.[entry],
+        },
         confirm,
       });
     const addition = isParallel && !isPreparedInTurn(entry, circumstances) ? add() : turn.then(add);
