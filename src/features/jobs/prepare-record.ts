@@ -15,6 +15,8 @@ export interface PrepareRecord {
   hasEverStarted(): Promise<boolean>;
   /** Returns undefined unless the last run has succeeded with these commands. `at` is in milliseconds since 1970. */
   readSuccess(commands: unknown): Promise<{ state: PrepareState; at: number } | undefined>;
+  /** Returns the state of the latest success, even if a later run has failed or had other commands. */
+  readState(): Promise<PrepareState | undefined>;
   recordStart(): Promise<void>;
   forgetSuccess(): Promise<void>;
   recordSuccess(commands: unknown, state: PrepareState): Promise<void>;
@@ -31,12 +33,16 @@ export function openPrepareRecord(context: OperationContext, destination: Destin
     await makeFolder(join(folder, part));
     await writeFileAtomic(fileOf(part), text);
   };
+  const readState = async () => {
+    const text = await readTextIfExists(fileOf('state'));
+    return valueOr(() => JSON.parse(text ?? '') as PrepareState, undefined);
+  };
   return {
+    readState,
     hasEverStarted: async () => (await readTextIfExists(fileOf('started'))) !== undefined,
     async readSuccess(commands) {
       if ((await readTextIfExists(fileOf('succeeded'))) !== hashJson(commands)) return undefined;
-      const text = await readTextIfExists(fileOf('state'));
-      const state = valueOr(() => JSON.parse(text ?? '') as PrepareState, undefined);
+      const state = await readState();
       // A success whose state is missing or damaged doesn't count, so the jobs run again.
       if (!(state?.data && state.volumes)) return undefined;
       return { state, at: (await stat(fileOf('succeeded'))).mtimeMs };

@@ -21,6 +21,7 @@ import { withAppLock } from '../targets/app-lock.ts';
 import type { ClusterDestination } from '../targets/destination.ts';
 import { type AppJob, createAppJob } from './app-job.ts';
 import { assertNoOutsideDatabase } from './database-guard.ts';
+import { listCreatedFiles } from './internal/created-files.ts';
 import type { FileStates } from './internal/job-written-files.ts';
 import { waitForOrphanedJobs } from './internal/orphaned-jobs.ts';
 import { isDue } from './internal/prepare-due.ts';
@@ -194,6 +195,7 @@ async function runJobs(run: PrepareRun, step: StepHandle): Promise<Outcome> {
   const filesBefore = await inputs.readFiles();
   const state = await inputs.readState(await inputs.fetchData(), filesBefore);
   await record.recordStart();
+  const startedAt = Date.now();
   let lastLine: string | undefined;
   for (const [i, job] of jobs.entries()) {
     if (i === items.findIndex(({ onSave }) => !onSave)) {
@@ -216,7 +218,12 @@ async function runJobs(run: PrepareRun, step: StepHandle): Promise<Outcome> {
   jobWatch?.reportSuccess(id, lastLine);
   const after = filesBefore && (await inputs.readFiles());
   const finalState = after ? inputs.addOutput(state, filesBefore, after) : state;
-  await record.recordSuccess(commands, finalState);
+  const { sharedFolder } = inputs;
+  const createdFiles =
+    sharedFolder === undefined
+      ? undefined
+      : listCreatedFiles(sharedFolder, startedAt, (await record.readState())?.createdFiles);
+  await record.recordSuccess(commands, { ...finalState, createdFiles });
   options.onPrepared?.(id);
   // `deploy --watch` needn't guess at output that is recorded.
   if (after) jobWatch?.recordRun(id, { folder, before: finalState === state ? filesBefore : after, after });

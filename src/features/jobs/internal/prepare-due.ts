@@ -1,6 +1,7 @@
 // Decides whether the jobs of `prepare` are due. If in doubt, they are. prepare-state.ts says which changes count.
 
 import type { PrepareRecord } from '../prepare-record.ts';
+import { isAnyGone } from './created-files.ts';
 import type { FileStates } from './job-written-files.ts';
 import type { PrepareInputs } from './prepare-inputs.ts';
 import { hasStateChanged } from './prepare-state.ts';
@@ -17,6 +18,7 @@ export async function isDue(
 ): Promise<boolean> {
   const success = await record.readSuccess(commands);
   if (!success) return true;
+  if (inputs.sharedFolder && isAnyGone(inputs.sharedFolder, success.state.createdFiles)) return true;
   const files = await inputs.readFiles();
   const present = await inputs.readState(await inputs.fetchData(), files);
   // The new tag of an unchanged image doesn't count for an app that won't get it.

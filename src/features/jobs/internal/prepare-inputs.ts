@@ -32,6 +32,8 @@ import { type DataState, describeData, hashApp, isDevclusterLabel, type PrepareS
 export interface PrepareInputs {
   /** Whether the app runs the project's files without a commit's label, so that only a hash can show a new migration. */
   mayRunUnversionedFiles: boolean;
+  /** The project's folder, if the jobs see it. */
+  sharedFolder: string | undefined;
   isKept: boolean;
   hasSameSource?: boolean | undefined;
   /** Whether the deployment creates or changes the app, or would do so with these labels in place of devcluster's. */
@@ -75,6 +77,7 @@ export function createInputs(
   const labels = Object.entries(definition.labels ?? {});
   return {
     mayRunUnversionedFiles: namesFolder && !commitOf(definition),
+    sharedFolder: runsFromFolder ? folder : undefined,
     isKept,
     hasSameSource: app.hasSameSource,
     async isAppChanging(devclusterLabels) {
