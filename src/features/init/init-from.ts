@@ -10,6 +10,7 @@ import { loadConfig } from '../../config/load.ts';
 import { checkRules } from '../../config/rules.ts';
 import { settings } from '../../config/settings.ts';
 import type { ClusterConfig } from '../../config/types.ts';
+import { describeProjectBases } from '../builds/project-bases.ts';
 import type { OperationContext } from '../context.ts';
 import type { DefinitionText } from '../definitions/parse.ts';
 import { shellVariableOf } from '../definitions/variables.ts';
@@ -129,7 +130,11 @@ async function searchAndPropose(
     use: { ...match.use, app: String(proposal.build[i]!.app) },
     missing: match.missing.filter((path) => !steps[i]?.outputs?.includes(join(match.build.context ?? '.', path))),
   }));
-  const buildWarnings = listCompileWarnings(search.repository, search.built);
+  const replaced = built.map(({ use: { app, image }, build }) => ({ app, image, build }));
+  const buildWarnings = [
+    ...listCompileWarnings(search.repository, search.built),
+    ...new Set(built.flatMap(({ build, dockerfile }) => describeProjectBases(build, dockerfile.bases, replaced))),
+  ];
   return {
     ...proposal,
     unsolved: [...search.broken, ...proposal.unsolved],

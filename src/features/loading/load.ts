@@ -12,6 +12,7 @@ import {
   useBuiltImages,
   withPreparedBuilds,
 } from '../builds/images.ts';
+import { warnOfProjectBases } from '../builds/project-bases.ts';
 import { isUnversioned } from '../checkout/git.ts';
 import type { OperationContext } from '../context.ts';
 import { checkShape } from '../definitions/check-shape.ts';
@@ -102,9 +103,15 @@ export async function loadDefinitions(context: OperationContext, given: LoadOpti
     const attempt: ImageOptions['attempt'] = isolation && ((key, work) => attemptBuild(isolation, key, work));
     const imageSet = createImageSet(masked, { ...imageOptions, attempt }, local);
     const templates = files.map(checkShape);
-    const loaded = await withPreparedBuilds(imageSet, [...templates, ...objects], () =>
-      renderAndBuild(imageSet, { files, templates }, options),
-    );
+    const loaded = await withPreparedBuilds(imageSet, [...templates, ...objects], async () => {
+      const recordWarnings = warnOfProjectBases(
+        imageSet,
+        unpatchedFiles.map(({ document }) => document),
+      );
+      const built = await renderAndBuild(imageSet, { files, templates }, options);
+      await recordWarnings();
+      return built;
+    });
     return { ...loaded, outlines, templates, narrowObjects };
   });
 }
