@@ -111,3 +111,20 @@ it.skipIf(noGit)(
     for (const round of ['edited', 'unchanged']) expect(await attach(), round).toMatchObject({ code: 7, stdout: '' });
   },
 );
+
+it("keeps a `scale` and an `update`, until the app's file is edited", async ({ workspace }) => {
+  const write = (name: string, value: unknown) => writeFile(join(workspace.folder, name), JSON.stringify(value));
+  const run = (...args: string[]) => workspace.run(...args, '--json').json<{ instances: number }[]>();
+  async function attach(): Promise<unknown[]> {
+    const { stdout } = await workspace.spawn('run', '--attach', '--', bin, 'exec', '/web', '--', 'printenv', 'FLAG');
+    return [stdout.trim(), (await run('apps'))[0]!.instances];
+  }
+  await write('devcluster.yml', { nodes: 1, samples: false, apps: ['web.json'] });
+  await write('web.json', plainApp('/web', { env: { FLAG: 'off' } }));
+  await run('up');
+  await run('scale', '/web', '2');
+  await run('update', '/web', '--set', 'env.FLAG=on');
+  expect(await attach()).toEqual(['on', 2]);
+  await write('web.json', plainApp('/web', { env: { FLAG: 'edited' } }));
+  expect(await attach()).toEqual(['edited', 1]);
+});

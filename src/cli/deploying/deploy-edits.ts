@@ -3,6 +3,7 @@ import { countDesiredInstances } from '#protocols/marathon/workload';
 import { fetchWorkloads } from '../../clients/workloads.ts';
 import type { OpenCluster } from '../../cluster/context.ts';
 import { deployPlan, planDeployment } from '../../features/deploy/deploy.ts';
+import { readDeployedInputs } from '../../features/deploy/deployed-inputs.ts';
 import { readListedApps } from '../../features/deploy/listed-apps.ts';
 import { listWatchedIds } from '../../features/deploy/watched-apps.ts';
 import type { Destination } from '../../features/targets/destination.ts';
@@ -37,7 +38,13 @@ async function deployApps(context: CommandContext<object>, destination: Destinat
   const paths = await listProjectDefinitions(context);
   if (paths.length === 0) return [];
   const selection = { ids, isExact: true, report() {} };
-  const planned = await planDeployment(context, destination, { paths, selection, image: { build: 'missing' } });
+  const deployedInputs = await readDeployedInputs(context, destination.name, ids);
+  const planned = await planDeployment(context, destination, {
+    paths,
+    selection,
+    deployedInputs,
+    image: { build: 'missing' },
+  });
   if (planned.changes.some(({ action }) => action.kind !== 'keep')) await assertMayStartTasks(context);
   const options = await readDeployOptions(context, destination);
   await deployPlan(context, destination, planned, { ...options, logsInstanceChanges: false, throwsIfReplaced: true });

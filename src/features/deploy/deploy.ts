@@ -13,6 +13,7 @@ import type { Deployed } from '../rollout/run-deployment.ts';
 import type { Destination } from '../targets/destination.ts';
 import { noteEarlierData } from '../trash/notices.ts';
 import { assertRemovalsConfirmed } from './confirmed-removals.ts';
+import { withRecordedInputs } from './deployed-inputs.ts';
 import {
   announceRemovals,
   completeChange,
@@ -162,7 +163,7 @@ export async function deployBatch(run: BatchRun): Promise<Deployed> {
   assertRemovalsConfirmed(removedIds, run.options.confirmedRemovals, deployedRoots);
   const losses = await announceRemovals(run, removedIds);
   try {
-    return await submitBatch(run, { change, removedIds }, losses);
+    return await withRecordedInputs(run, () => submitBatch(run, { change, removedIds }, losses));
   } catch (error) {
     throw await undoAfterFailure(run, error, losses);
   } finally {

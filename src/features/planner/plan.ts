@@ -113,12 +113,12 @@ export function planApp(desired: DesiredApp, running: RunningState, policy: Poli
   return { ...plan, change: 'update', differences, action };
 }
 
-/** Under `--watch`, an app whose inputs are unchanged stays as other commands have left it. */
+/** For a save, a rerun and `run --attach`, an app whose inputs are unchanged stays as other commands have left it. */
 function planWithInputs(desired: DesiredApp, running: RunningState, policy: Policy): SentPlan {
   const plan = planDifferences(desired, running, policy);
-  if (!policy.deployedInputs) return plan;
   const { id, definition, change } = plan;
   const inputs = identifyInputs(desired, policy.liveVersions?.get(id)?.id);
+  if (!policy.deployedInputs) return { ...plan, inputs };
   const hasNewCode = signsOfNewCode.some((sign) => running.observations?.[sign]?.includes(id));
   const current = running.apps.get(id);
   const mayStay = inputs === policy.deployedInputs.get(id) && !policy.brokenIds?.includes(id);

@@ -80,7 +80,7 @@ export interface AppPlan extends AppChange {
    * definition isn't sent, and only serves its jobs and retries.
    */
   definition?: WorkloadDefinition;
-  /** What the app is deployed from. It is set if the policy has `deployedInputs`. */
+  /** What the app is deployed from. */
   inputs?: string;
   /** It is set if `--watch` keeps what another command has changed. */
   keepsOutsideChange?: true;
