@@ -312,7 +312,7 @@ it('replaces a stored secret whose file has changed', async () => {
   await store.set('key', 'old');
   await writeFile(join(folder, 'key'), 'new');
   const result = await storeConfiguredSecrets(store, { key: { file: 'key' } }, { env: {}, folder });
-  expect([result, `${await store.read('key')}`]).toEqual([{ changed: ['key'], problems: [] }, 'new']);
+  expect([result, `${await store.read('key')}`]).toEqual([{ changed: ['key'], problems: [], stale: [] }, 'new']);
 });
 
 it('names the file from which a secret comes', () => {
