@@ -3,6 +3,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
+import { httpCall } from '#support/http/client';
 import { timeoutUnderTest } from '../support/deadline.ts';
 import { skipped } from '../support/skipped.ts';
 import { noTerminal } from '../support/terminal.ts';
@@ -34,6 +35,21 @@ it('exits from `status --check` with 0 only while the cluster or the app is heal
   expect(await check()).toEqual([4, 7]);
   expect((await workspace.run('status')).code).toBe(0);
   expect((await workspace.run('status', '--check', '--watch')).code).toBe(2);
+});
+
+it('fails `status --check` for an app whose only fault is an incident', async ({ workspace, cluster: _ }) => {
+  const serve = `require('http').createServer((q, s) => s.writeHead(q.url === '/' ? 200 : 500).end())`;
+  const cmd = `exec node -e "${serve}.listen(process.env.PORT0, process.env.HOST)"`;
+  await deploy(workspace, plainApp('/web', { cmd, healthChecks: [{ protocol: 'HTTP', path: '/' }] }));
+  const listApps = () => workspace.run('apps', '--json').json<{ state: string; url: string }[]>();
+  const { host, port } = new URL((await listApps())[0]!.url);
+  const request = () => httpCall(`http://127.0.0.1:${port}/broken`, { headers: { host } });
+  await expect.poll(request).toMatchObject({ status: 500 });
+  await expect.poll(listApps).toMatchObject([{ state: 'degraded' }]);
+  expect(await workspace.run('status', '--check')).toMatchObject({
+    code: 7,
+    stderr: expect.stringContaining('/web is degraded: '),
+  });
 });
 
 it.for([

@@ -3,9 +3,10 @@ import { isPlanned } from '../../cluster/state/record.ts';
 import { fetchClusterStatus, type StatusDocument } from '../../cluster/status.ts';
 import { createDiagnoser } from '../../features/app-state/observe.ts';
 import { warnOfInterruptedCommand } from '../../features/recovery/interrupted.ts';
-import { resolveClusterName, toClusterContext } from '../cluster/open-cluster.ts';
+import { openCluster, resolveClusterName, toClusterContext } from '../cluster/open-cluster.ts';
 import { describeRunningStart } from '../cluster/running-start.ts';
 import type { Context } from '../commands.ts';
+import type { AppRow } from '../status/app-rows.ts';
 import { checkApp, checkCluster } from '../status/check.ts';
 import { withDisk } from '../status/disk.ts';
 import { noteLiveApps } from '../status/live-apps.ts';
@@ -47,7 +48,7 @@ export async function run(context: Context<'status'>): Promise<number> {
   }
   const runningStart = status.state !== 'running' && (await describeRunningStart(context));
   if (runningStart) context.progress.warn(`${runningStart}; wait until it is done`);
-  return context.options.check ? checkCluster(status) : exitCodeOf(status);
+  return context.options.check ? checkCluster(context, status, () => fetchAllAppRows(context)) : exitCodeOf(status);
 }
 
 async function runForApp(context: Context<'status'>, app: string): Promise<number> {
@@ -62,6 +63,16 @@ async function runForApp(context: Context<'status'>, app: string): Promise<numbe
   const destination = await openClusterDestination(context, { allowsIncompatibleNodes: true });
   const status = await printAppStatus(context, destination, app);
   return context.options.check ? checkApp(status) : exitCodes.ok;
+}
+
+/** Reads the apps as `status APP` does. */
+async function fetchAllAppRows(context: Context<'status'>): Promise<AppRow[]> {
+  const [{ toCommandDestination }, { fetchAppRows }, cluster] = await Promise.all([
+    import('../deploying/destination.ts'),
+    import('../status/app-rows.ts'),
+    openCluster(context, { allowsIncompatibleNodes: true }),
+  ]);
+  return (await fetchAppRows(context.progress, toCommandDestination(context, cluster), { withTasks: false })).rows;
 }
 
 function exitCodeOf(status: StatusDocument): number {

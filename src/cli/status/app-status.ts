@@ -4,7 +4,7 @@ import { definitionOf } from '#protocols/marathon/workload';
 import { maskSecrets } from '#support/secrets/mask';
 import type { NodeReport, StatusDocument } from '../../cluster/status.ts';
 import type { ListedTask } from '../../features/app-state/listing.ts';
-import type { AppState, WorkloadState } from '../../features/app-state/state.ts';
+import type { WorkloadState } from '../../features/app-state/state.ts';
 import { listMounts, type MountSource } from '../../features/definitions/mounts.ts';
 import type { AppVersion } from '../../features/versions/history.ts';
 import type { AppVolume } from '../../features/volumes/app-volumes.ts';
@@ -28,7 +28,6 @@ type CodeFields = 'commit' | 'codeCommit' | 'definitionCommit' | 'otherCommits' 
 /** What `status APP --json` prints: the app's entry of `apps --json`, with further fields. */
 export type AppStatusDocument = Omit<ReturnType<typeof toAppDocument>, 'tasks'> &
   Pick<AppVersion, CodeFields> & {
-    state: AppState;
     tasks: StatusTask[];
     volumes: readonly AppVolume[];
     mounts: MountSource[];
@@ -48,12 +47,8 @@ export function summarizeAppStatus(inputs: AppStatusInputs): AppStatus {
     (task): StatusTask => (row.state.unseenTaskIds.includes(task.id) ? { ...task, isStateUnknown: true } : task),
   );
   const { version: _, current, instances, failure, differences, image, ...commits } = version ?? {};
-  const { id, ...listed } = toAppDocument(row);
-  const { state } = row;
   const document = {
-    id,
-    state: state.state,
-    ...listed,
+    ...toAppDocument(row),
     tasks,
     ...commits,
     ...maskSecrets(
@@ -63,7 +58,7 @@ export function summarizeAppStatus(inputs: AppStatusInputs): AppStatus {
     volumes,
     unknown: listUnknowns(inputs),
   };
-  return { document, state };
+  return { document, state: row.state };
 }
 
 /** Says why a node's agent can't report on its tasks, if it can't. */

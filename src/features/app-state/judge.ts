@@ -38,6 +38,7 @@ export function judgeWorkload(workload: Workload, context: WorkloadContext, now 
     rollout: judgeRollout(basics),
     isCertain: !unseen.some(isLive),
     unseenTaskIds: unseen.map(({ id }) => id),
+    deadTaskIds: unseen.filter((task) => !isLive(task)).map(({ id }) => id),
     hasHealthChecks: isPodStatus(workload)
       ? workload.spec.containers.some(({ healthCheck }) => healthCheck !== undefined)
       : (workload.healthChecks ?? []).length > 0,

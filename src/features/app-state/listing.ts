@@ -3,16 +3,18 @@
 import type { PodContainerStatus, PodInstanceStatus } from '#protocols/marathon/pods';
 import { definitionOf, isPodStatus, listTasks, readContainerHealth } from '#protocols/marathon/workload';
 import type { Diagnosis } from '../diagnosis/diagnose.ts';
-import type { WorkloadState } from './state.ts';
+import type { AppState, WorkloadState } from './state.ts';
 
 /** An entry of `apps --json`. */
 export interface ListedApp {
   id: string;
+  state: AppState;
   /** Set only for a pod. A pod's tasks are the containers of its instances. */
   pod?: true | undefined;
   /** Set only while `devcluster intercept` runs the app on the host machine. Its tasks are relays then. */
   intercepted?: true | undefined;
   instances: number;
+  /** The tasks on a dead node don't count, although Marathon may still list them as running. */
   tasksRunning: number;
   tasksHealthy: number;
   tasksUnhealthy: number;
@@ -49,11 +51,12 @@ export function toListedApp(state: WorkloadState, locate: LocateTask): ListedApp
   );
   return {
     id: workload.id,
+    state: state.state,
     ...(isPodStatus(workload) ? { pod: true } : { intercepted: workload.intercepted }),
     instances: state.counts.desired,
     tasksRunning: isPodStatus(workload)
-      ? tasks.filter((task) => task.state === 'TASK_RUNNING').length
-      : (workload.tasksRunning ?? 0),
+      ? tasks.filter((task) => task.state === 'TASK_RUNNING' && !state.deadTaskIds.includes(task.id)).length
+      : state.counts.running,
     tasksHealthy: tasks.filter(({ healthy }) => healthy === true).length,
     tasksUnhealthy: tasks.filter(({ healthy }) => healthy === false).length,
     version: definitionOf(workload).version,

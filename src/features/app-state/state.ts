@@ -64,6 +64,8 @@ export interface WorkloadState extends StateWithDetail {
   isCertain: boolean;
   /** The tasks of which Marathon only has an earlier report. */
   unseenTaskIds: string[];
+  /** The unseen tasks that can't be running, since their node is down. */
+  deadTaskIds: string[];
   diagnosis: Diagnosis | undefined;
   /** The incidents of the present version, oldest first. */
   incidents: Incident[];

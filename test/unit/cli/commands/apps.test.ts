@@ -28,7 +28,7 @@ test('the table of apps names no address on an unreachable node', () => {
     task('10.0.0.3', 'TASK_RUNNING'),
   ];
   const counts = { instances: 3, tasksRunning: 2, tasksHealthy: 0, tasksUnhealthy: 0 };
-  const document = { id: '/web', ...counts, version: undefined, deployments: [], tasks };
+  const document = { id: '/web', state: 'running' as const, ...counts, version: undefined, deployments: [], tasks };
   const apps = [{ document, state: createState(2, 3, false) }];
   expect(formatAppsTable(apps, false, createStyle(false)).split('\n')[1]).toMatch(/10\.0\.0\.2:8000 \+1$/);
 });
@@ -40,7 +40,7 @@ test('the table of apps leads with the address of a running task, and leaves out
     task('10.0.0.3', 'TASK_RUNNING'),
   ];
   const counts = { instances: 3, tasksRunning: 2, tasksHealthy: 0, tasksUnhealthy: 0 };
-  const document = { id: '/web', ...counts, version: undefined, deployments: [], tasks };
+  const document = { id: '/web', state: 'running' as const, ...counts, version: undefined, deployments: [], tasks };
   const apps = [{ document, state: createState(1, 3, false, ['web.10.0.0.1']) }];
   expect(formatAppsTable(apps, false, createStyle(false)).split('\n')[1]).toMatch(/10\.0\.0\.3:8000 \+1$/);
 });
@@ -50,7 +50,14 @@ const url = 'http://api.shop.samples.dev-alexandra.localhost:21000/';
 function formatSample(columns: number, withTasks = false): string[] {
   const counts = { instances: 1, tasksRunning: 1, tasksHealthy: 1, tasksUnhealthy: 0 };
   const tasks = [{ ...task('10.0.0.2', 'TASK_RUNNING'), node: 'node-2' }];
-  const document = { id: '/samples/shop/api', ...counts, version: undefined, deployments: [], tasks };
+  const document = {
+    id: '/samples/shop/api',
+    state: 'running' as const,
+    ...counts,
+    version: undefined,
+    deployments: [],
+    tasks,
+  };
   const style = { ...createStyle(false), columns };
   return formatAppsTable([{ document, state: createState(1, 1, true), url }], withTasks, style, true).split('\n');
 }

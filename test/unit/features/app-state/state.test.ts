@@ -1,7 +1,9 @@
 import { expect, it } from 'vitest';
+import type { PodStatus } from '#protocols/marathon/pods';
 import type { AppInfo } from '#protocols/marathon/types';
 import { keepLastQuote } from '../../../../src/console/model/reasons.ts';
 import { judgeWorkload } from '../../../../src/features/app-state/judge.ts';
+import { toListedApp } from '../../../../src/features/app-state/listing.ts';
 import { findAppCause } from '../../../../src/features/diagnosis/cause.ts';
 import type { Diagnosis } from '../../../../src/features/diagnosis/diagnose.ts';
 import type { Incident } from '../../../../src/features/incidents/types.ts';
@@ -67,4 +69,27 @@ it("doesn't take the next task of a failing version for an ordinary start", () =
 it("is unknown during a deployment if a task can't report", () => {
   const findNode = () => ({ name: 'node-1', address: '', down: false, isSilent: true });
   expect(judgeWorkload({ ...app, deployments: [{ id: 'd1' }] }, { findNode }).state).toBe('unknown');
+});
+
+const container = { name: 'web', containerId: 'pod.1.web', status: 'TASK_RUNNING', endpoints: [], conditions: [] };
+const pod = {
+  id: '/pod',
+  spec: { id: '/pod', version, containers: [{ name: 'web' }], scaling: { instances: 1 } },
+  instances: [
+    { id: 'pod.1', agentHostname: 'a', specReference: `/v2/pods/pod::versions/${version}`, containers: [container] },
+  ],
+} as unknown as PodStatus;
+
+it.each([
+  ['an app', app],
+  ['a pod', pod],
+])('lists %s with its state, and without the running tasks of a dead node', (_, workload) => {
+  const list = (down: boolean) => {
+    const state = judgeWorkload(workload, { findNode: () => ({ name: 'a', address: 'a', down }) });
+    return toListedApp(state, (host) => ({ host }));
+  };
+  expect([list(false), list(true)]).toMatchObject([
+    { state: 'running', tasksRunning: 1 },
+    { state: 'starting', tasksRunning: 0 },
+  ]);
 });
