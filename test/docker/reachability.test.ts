@@ -118,6 +118,7 @@ describe.skipIf(none)('in a cluster in Docker', () => {
         // Marathon sends this check to the task's own address.
         healthChecks: [
           health,
+          { protocol: 'TCP', intervalSeconds: 2, maxConsecutiveFailures: 0 },
           { protocol: 'HTTP', path: '/', port: 8080, intervalSeconds: 2, maxConsecutiveFailures: 0 },
         ],
       },
@@ -295,6 +296,33 @@ describe.skipIf(none)('in a cluster in Docker', () => {
       expect(answers[0]?.[ownService(row)]).toEqual({ address, port: taskOf(row).port, answer: 'ECONNREFUSED' });
       for (const response of ownPorts) expect(response[`${address}:8080`]).toEqual({ answer: row });
     }
+  });
+
+  test("TCP checks of Marathon and Mesos fail while a bridge container doesn't listen", async ({ onTestFinished }) => {
+    const timing = { gracePeriodSeconds: 0, delaySeconds: 0, intervalSeconds: 2, timeoutSeconds: 1 };
+    const check = { ...timing, maxConsecutiveFailures: 1000 };
+    const networks = [{ mode: 'container/bridge' }];
+    const port = { containerPort: 8080, hostPort: 0, name: 'http' };
+    const muteApps = ['TCP', 'MESOS_TCP'].map((protocol, i) => ({
+      ...common(`mute-${i}`, 'node-2'),
+      id: `/mute/app-${i}`,
+      cmd: 'exec sleep 1000',
+      container: { ...docker(tinyImage), portMappings: [port] },
+      networks,
+      healthChecks: [{ protocol, ...check }],
+    }));
+    const container = {
+      ...podContainer('web', 'exec sleep 1000'),
+      endpoints: [port],
+      healthCheck: { tcp: { endpoint: 'http' }, ...check },
+    };
+    const pod = { id: '/mute/pod', networks, volumes: [{ name: 'box' }], containers: [container] };
+    await writeFile(join(workspace.folder, 'mute.json'), JSON.stringify([...muteApps, pod]));
+    onTestFinished(async () => void (await workspace.run('remove', '/mute', '--force', '--yes')));
+    await workspace.spawn('deploy', 'mute.json', '--no-wait', '--json').json();
+    const listMute = async () =>
+      (await workspace.run('apps', '--json').json<App[]>()).filter(({ id }) => id.startsWith('/mute/'));
+    await expect.poll(listMute).toMatchObject(Array(3).fill({ tasksUnhealthy: 1 }));
   });
 
   test.each(fixedPorts)('an app for slave_public is reached at its fixed port %i', async (port) => {

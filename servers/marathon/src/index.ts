@@ -7,7 +7,6 @@
 import { createConsoleRedirect } from '#protocols/devcluster/console-page';
 import { notLeadingMarkers } from '#protocols/devcluster/markers';
 import { createAddressTranslator } from '#protocols/devcluster/published-addresses';
-import { readServerSettings } from '#protocols/devcluster/server-settings';
 import {
   createLifecycle,
   type Lifecycle,
@@ -154,7 +153,7 @@ function addressOf({ options, port }: Server): string {
 async function listen(server: Server): Promise<void> {
   const { context, options, scope } = server;
   const { clock, env, log, network } = context;
-  const { subnet } = readServerSettings(env);
+  const { subnet } = options;
   const streams = createEventStreams(server.events, clock, options.eventStreamMaxOutstanding);
   server.metrics.gauge('http.event-streams.active.gauge', () => streams.count);
   const serverOptions: ApiServerOptions = {

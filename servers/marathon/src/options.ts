@@ -132,7 +132,9 @@ const ignoredOptions = {
 const optionTable = { ...marathonConfig, ...zookeeperConfig, ...httpConfig, ...unlistedOptions };
 
 export type MarathonOptions = Readonly<OptionValues<typeof optionTable>> &
-  Partial<Pick<ServerSettings, 'fixedPorts' | 'labelsSecrets' | 'isStrict' | 'extraProbes'>>;
+  Partial<Pick<ServerSettings, 'fixedPorts' | 'labelsSecrets' | 'isStrict' | 'extraProbes'>> & {
+    subnet?: string | undefined;
+  };
 
 const rows: readonly MarathonOption<unknown>[] = Object.values(optionTable);
 const optionKinds: Readonly<Record<string, 'value' | 'switch'>> = Object.fromEntries([
@@ -155,8 +157,8 @@ export function parseOptions(argv: readonly string[], env: Readonly<Record<strin
   const { localPortMin, localPortMax } = options;
   if (localPortMin >= localPortMax)
     throw new FlagError(`local_port_min (${localPortMin}) must be lower than local_port_max (${localPortMax})`);
-  const { fixedPorts, labelsSecrets, isStrict, extraProbes } = readServerSettings(env);
-  return { ...options, fixedPorts, labelsSecrets, isStrict, extraProbes };
+  const { fixedPorts, labelsSecrets, isStrict, extraProbes, subnet } = readServerSettings(env);
+  return { ...options, fixedPorts, labelsSecrets, isStrict, extraProbes, subnet };
 }
 
 /** The `marathon_config`, `zookeeper_config` and `http_config` of GET /v2/info. */

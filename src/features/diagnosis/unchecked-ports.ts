@@ -1,6 +1,6 @@
 // Warns of a task that doesn't listen on a port that no health check covers: its `containerPort`, or the port to which
 // its URL leads. Nothing else would notice that. The sockets are read while the task has to stay up anyway.
-// Marathon's `TCP` check doesn't cover a mapped port, since the node accepts its connection in the container's place.
+// The upstream Marathon's `TCP` check doesn't cover a mapped port, since the node accepts the connection itself.
 
 import { findUrlPortIndex } from '#protocols/marathon/app-url';
 import { isPodStatus, listInstances, type Workload, type WorkloadTask } from '#protocols/marathon/workload';

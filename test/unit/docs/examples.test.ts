@@ -10,7 +10,7 @@ import { toDefinitions } from '../../../src/features/definitions/definition.ts';
 import { patchDocument } from '../../../src/features/definitions/patches.ts';
 import { describeUnknownFields } from '../../../src/features/loading/internal/unknown-fields.ts';
 import { describeUpstreamIssues } from '../../../src/features/preflight/upstream-issues.ts';
-import { appOf, parseDefinitions } from '../../../src/features/preflight/workloads.ts';
+import { parseDefinitions } from '../../../src/features/preflight/workloads.ts';
 import { listPublishedDefinitions } from '../../support/published-definitions.ts';
 import { check } from '../features/preflight/check.ts';
 
@@ -51,13 +51,6 @@ async function findUpstreamWarnings(definition: Json) {
   return problems.map(({ text }) => ({ kind: 'upstream', problem: text }));
 }
 
-function findBridgedTcpChecks(definition: Json) {
-  return readWorkloads(definition)
-    .filter(({ spec }) => spec.networks.some(({ mode }) => mode === 'container/bridge'))
-    .filter((workload) => appOf(workload)?.healthChecks.some(({ protocol }) => protocol === 'TCP'))
-    .map(() => ({ kind: 'check', problem: 'a TCP check in a bridge network passes although nothing listens' }));
-}
-
 function readWorkloads(definition: Json) {
   return parseDefinitions([toDefinitions('example', definition)]).workloads;
 }
@@ -70,7 +63,6 @@ it.each(cases)('%s causes no unintended warning', async (title, file, definition
   const warnings = [
     ...findPreflightWarnings(definition, configOf(file)),
     ...(await findUpstreamWarnings(definition)),
-    ...findBridgedTcpChecks(definition),
     ...describeUnknownFields(toDefinitions('example', definition)).map(({ text }) => ({
       kind: 'field',
       problem: text,

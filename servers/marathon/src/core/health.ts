@@ -98,7 +98,7 @@ export function runHealthCheck(marathon: MarathonState, task: HealthCheckTask): 
   if (marathon.health.get(watch.instanceId) !== watch) return;
   const check = watch.app.healthChecks[task.check]!;
   const instance = findWatchedInstance(marathon, watch);
-  const target = instance && healthTarget(watch.app, instance, check);
+  const target = instance && healthTarget(watch.app, instance, check, marathon.options.subnet);
   if (!target) {
     scheduleNextCheck(marathon, task);
     return;

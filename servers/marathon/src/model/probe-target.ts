@@ -1,7 +1,7 @@
 /** Finds the host and the port at which Marathon probes an instance for a health check or a readiness check. */
 
 import type { AppDefinition, AppHealthCheck, ReadinessCheck } from '#protocols/marathon/types';
-import { selectClosestAddress } from '#support/net/closest-address';
+import { isHostInSubnet, selectClosestAddress } from '#support/net/closest-address';
 import type { ServerAddress } from '#support/net/server-address';
 import type { Instance } from './instance.ts';
 
@@ -19,9 +19,37 @@ export function isMarathonCheck(check: AppHealthCheck): boolean {
 
 /**
  * Returns where to send a health check, or undefined if the instance has no such port.
- * @returns undefined when the instance has no such port
+ * @param subnet the cluster's network in Docker, in which Marathon reaches containers
  */
-export function healthTarget(app: AppDefinition, instance: Instance, check: AppHealthCheck): ServerAddress | undefined {
+export function healthTarget(
+  app: AppDefinition,
+  instance: Instance,
+  check: AppHealthCheck,
+  subnet?: string,
+): ServerAddress | undefined {
+  const target = findUpstreamTarget(app, instance, check);
+  if (!target || check.protocol !== 'TCP' || subnet === undefined) return target;
+  return findMappedTarget(app, instance, target, subnet) ?? target;
+}
+
+/**
+ * Finds the container's port to which a port of its node leads. In production the kernel passes a connection on, but
+ * here the agent accepts it even if the container refuses it, which would satisfy a `TCP` check.
+ */
+function findMappedTarget(
+  app: AppDefinition,
+  instance: Instance,
+  { host, port }: ServerAddress,
+  subnet: string,
+): ServerAddress | undefined {
+  const address = findTaskAddress(instance);
+  if (host !== instance.placement?.host || !address || !isHostInSubnet(address, subnet)) return undefined;
+  const { containerPort } = probePorts(app, instance).find(({ hostPort }) => hostPort === port) ?? {};
+  return containerPort && address !== host ? { host: address, port: containerPort } : undefined;
+}
+
+/** Returns the address to which the upstream Marathon sends a health check. */
+function findUpstreamTarget(app: AppDefinition, instance: Instance, check: AppHealthCheck): ServerAddress | undefined {
   if (check.port !== undefined) {
     const host = hostOf(app, instance);
     return host === undefined ? undefined : { host, port: check.port };

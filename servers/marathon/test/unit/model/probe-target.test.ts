@@ -15,3 +15,22 @@ it.each([
   const check = { protocol: 'HTTP', port: 80 } as AppHealthCheck;
   expect(healthTarget(makeApp('/app', { networks: [{ mode }] }), instance, check)).toEqual({ host, port: 80 });
 });
+
+it.each([
+  [{ protocol: 'TCP', portIndex: 0 }, '10.1.0.130', '10.1.0.130:3000'],
+  [{ protocol: 'TCP', portIndex: 1 }, '10.1.0.130', '10.1.0.130:31001'],
+  [{ protocol: 'TCP', port: 31000 }, '10.1.0.130', '10.1.0.130:3000'],
+  [{ protocol: 'TCP', port: 3000 }, '10.1.0.130', '10.1.0.2:3000'],
+  [{ protocol: 'HTTP', portIndex: 0 }, '10.1.0.130', '10.1.0.2:31000'],
+  [{ protocol: 'TCP', portIndex: 0 }, '172.17.0.2', '10.1.0.2:31000'],
+  [{ protocol: 'TCP', portIndex: 0 }, '10.1.0.2', '10.1.0.2:31000'],
+])('the check %j of a bridge container at %s goes to %s', (check, ipAddress, expected) => {
+  const portMappings = [3000, 0].map((containerPort) => ({ containerPort, hostPort: 0 }));
+  const app = makeApp('/app', { networks: [{ mode: 'container/bridge' }], container: { portMappings } as never });
+  const instance = makeInstance({
+    task: { id: 't', hostPorts: [31000, 31001], stagedAt: t0, ipAddresses: [{ ipAddress, protocol: 'IPv4' }] },
+    placement: { agentId: 'S1', host: '10.1.0.2', attributes: [] },
+  });
+  const { host, port } = healthTarget(app, instance, check as AppHealthCheck, '10.1.0.0/24')!;
+  expect(`${host}:${port}`).toBe(expected);
+});
