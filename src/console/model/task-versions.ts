@@ -5,6 +5,9 @@ import type { ActivityEntry } from '#protocols/marathon/activity';
 import type { PodHealthCheck, PodJson } from '#protocols/marathon/pods';
 import type { AppJson, EnvValue } from '#protocols/marathon/types';
 import { isPodStatus, listInstances, shortId, type Workload } from '#protocols/marathon/workload';
+import { containsValue } from '#support/secrets/mask';
+import { removedMarker } from '#support/secrets/uri-credentials';
+import { maskDefinitions } from '../../features/definitions/masked-values.ts';
 import { startsOf } from '../../features/diagnosis/past-ends.ts';
 import type { ActivityRow, TaskVersion } from './activity.ts';
 import type { TaskRow } from './tasks.ts';
@@ -41,6 +44,25 @@ export function selectTaskSettings(
   }
   const { environment, healthCheck } = definition.containers.find(({ name }) => name === containerName) ?? {};
   return { env: { ...definition.environment, ...environment }, checks: healthCheck ? [toTaskCheck(healthCheck)] : [] };
+}
+
+export interface TaskVariable {
+  name: string;
+  value: EnvValue;
+  isSecret: boolean;
+}
+
+/** Lists a task's variables. One is secret if it has a secret of any part of the definition, even a plain word. */
+export function listTaskVariables(definition: AppJson | PodJson, containerName: string | undefined): TaskVariable[] {
+  const variables = Object.entries(selectTaskSettings(definition, containerName).env);
+  const masked = selectTaskSettings(maskDefinitions(definition), containerName).env;
+  const secrets = variables.flatMap(([name, value]) => (masked[name] === removedMarker ? String(value) : []));
+  return variables.map(([name, value]) => ({
+    name,
+    value,
+    isSecret:
+      typeof value === 'string' && (masked[name] !== value || secrets.some((secret) => containsValue(value, secret))),
+  }));
 }
 
 function toTaskCheck({ exec, http, tcp, ...times }: PodHealthCheck): TaskCheck {

@@ -1,8 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { PodJson } from '#protocols/marathon/pods';
-import type { AppJson, EnvValue, Health, Task } from '#protocols/marathon/types';
-import { maskSecrets } from '#support/secrets/mask';
+import type { AppJson, Health, Task } from '#protocols/marathon/types';
 import { maskCheck } from '../../features/definitions/masked-values.ts';
 import { lastCheckFailure } from '../../features/tasks/files.ts';
 import { findNodeName } from '../data/addresses.ts';
@@ -11,7 +10,7 @@ import { fileReader, type Sandbox } from '../data/sandbox.ts';
 import { workloads } from '../data/store.ts';
 import { readTaskDefinition } from '../data/versions.ts';
 import { formatDate, formatState } from '../model/format.ts';
-import { selectTaskSettings, type TaskCheck } from '../model/task-versions.ts';
+import { listTaskVariables, selectTaskSettings, type TaskCheck, type TaskVariable } from '../model/task-versions.ts';
 import type { TaskRow } from '../model/tasks.ts';
 import { Breakable } from '../parts/breakable.tsx';
 import { DescriptionList } from '../parts/description-list.tsx';
@@ -59,7 +58,7 @@ export function Environment({ appId, row }: TaskProps) {
     <div class="content-scroll padded">
       <h3>From its definition</h3>
       <TaskDefinition appId={appId} row={row}>
-        {(definition) => <Variables env={selectTaskSettings(definition, row.container).env} />}
+        {(definition) => <Variables variables={listTaskVariables(definition, row.container)} />}
       </TaskDefinition>
       <h3>From Marathon, among others</h3>
       <DescriptionList kind="mono" entries={marathonVariables} />
@@ -67,21 +66,18 @@ export function Environment({ appId, row }: TaskProps) {
   );
 }
 
-function Variables({ env }: { env: Readonly<Record<string, EnvValue>> }) {
-  if (Object.keys(env).length === 0) return <p class="soft">It has no variables.</p>;
+function Variables({ variables }: { variables: readonly TaskVariable[] }) {
+  if (variables.length === 0) return <p class="soft">It has no variables.</p>;
   return (
-    <DescriptionList
-      kind="mono"
-      entries={Object.entries(env).map(([name, value]) => [name, <Value key={name} name={name} value={value} />])}
-    />
+    <DescriptionList kind="mono" entries={variables.map((each) => [each.name, <Value key={each.name} {...each} />])} />
   );
 }
 
 /** A value that looks like a secret is hidden until it is clicked, since others may see the screen. */
-function Value({ name, value }: { name: string; value: EnvValue }) {
+function Value({ name, value, isSecret }: TaskVariable) {
   const [isRevealed, setRevealed] = useState(false);
   if (typeof value !== 'string') return <>the secret {value.secret}</>;
-  if (isRevealed || maskSecrets({ name, value }).value === value) return <Breakable>{value}</Breakable>;
+  if (isRevealed || !isSecret) return <Breakable>{value}</Breakable>;
   return (
     <button type="button" class="link" onClick={() => setRevealed(true)}>
       Show<span class="unseen"> {name}</span>

@@ -2,7 +2,12 @@ import { expect, it } from 'vitest';
 import { newInstanceId } from '#marathon/model/ids';
 import type { PodJson } from '#protocols/marathon/pods';
 import type { ActivityRow } from '../../../../src/console/model/activity.ts';
-import { inferTaskVersion, markTaskVersions, selectTaskSettings } from '../../../../src/console/model/task-versions.ts';
+import {
+  inferTaskVersion,
+  listTaskVariables,
+  markTaskVersions,
+  selectTaskSettings,
+} from '../../../../src/console/model/task-versions.ts';
 import { buildAppInfo } from '../../../support/builders.ts';
 
 const configVersion = '2026-01-01T12:00:00.000Z';
@@ -44,4 +49,14 @@ it("a pod's container has its own variables and check", () => {
     env: { MODE: 'web', ZONE: 'a' },
     checks: [{ protocol: 'COMMAND', subject: 'test -f up' }],
   });
+});
+
+it.each([
+  ['a variable', 'Tr0ub4dor-x', { env: { MYSQL_PASSWORD: 'Tr0ub4dor-x' } }],
+  ['a variable, as a plain word', 'swordfish', { env: { MYSQL_PASSWORD: 'swordfish' } }],
+  ['the command', 'Tr0ub4dor-x', { cmd: 'serve --password Tr0ub4dor-x', env: {} }],
+])('hides a variable that contains the password of %s', (_, password, fields) => {
+  const env = { URL: `jdbc:oracle:thin:app/${password}@db`, HOST: 'db', ...fields.env };
+  const variables = listTaskVariables(buildAppInfo({ id: '/web', ...fields, env }), undefined);
+  expect(variables.filter(({ isSecret }) => !isSecret).map(({ name }) => name)).toEqual(['HOST']);
 });
