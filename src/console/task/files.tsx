@@ -1,14 +1,12 @@
 import { useState } from 'preact/hooks';
 import { formatByteSize } from '#support/text/byte-size';
 import { downloadUrl, type FileEntry, listFolder, readFileStart, type Sandbox } from '../data/sandbox.ts';
-import { splitLines } from '../model/log-lines.ts';
+import { previewBytes, previewFile } from '../model/file-preview.ts';
 import { Breakable } from '../parts/breakable.tsx';
 import { Loading } from '../parts/loading.tsx';
 import { LogView } from '../parts/log-view.tsx';
 import { Ago } from '../parts/time.tsx';
 import { useResource } from '../parts/use-resource.ts';
-
-const previewBytes = 1_000_000;
 
 /** The files in a task's sandbox, with previews. */
 export function Files({ sandbox }: { sandbox: Sandbox }) {
@@ -112,15 +110,15 @@ function Entry({ entry, agentId, onOpen }: { entry: FileEntry; agentId: string; 
 
 function Content({ sandbox, file, onBack }: { sandbox: Sandbox; file: FileEntry; onBack(): void }) {
   const { value, error } = useResource(
-    async (signal) => splitLines(await readFileStart(sandbox.agentId, file.path, previewBytes, signal)),
+    async (signal) => previewFile(await readFileStart(sandbox.agentId, file.path, previewBytes, signal), file.size),
     [sandbox.agentId, file.path],
   );
   return (
     <LogView
-      lines={value ?? []}
+      lines={value?.lines ?? []}
       startsAtTop
       label={nameOf(file)}
-      empty={error ?? (value === undefined ? undefined : 'It is empty.')}
+      empty={error ?? value?.emptyText}
       before={
         <>
           <button type="button" class="button small" onClick={onBack}>
@@ -129,7 +127,7 @@ function Content({ sandbox, file, onBack }: { sandbox: Sandbox; file: FileEntry;
           <strong>{nameOf(file)}</strong>
           <span class="soft small">
             {formatByteSize(file.size, 'file')}
-            {file.size > previewBytes && `, the first ${formatByteSize(previewBytes, 'file')} are shown`}
+            {value?.part && `, ${value.part}`}
           </span>
         </>
       }

@@ -2,7 +2,6 @@
 
 import { checkFailurePrefix, maxReadBytes, type ReadFile } from '#protocols/mesos/files';
 import { hideUriCredentials } from '#support/secrets/uri-credentials';
-import { formatByteSize } from '#support/text/byte-size';
 import { dropOutdatedLines, tailWithErrorLine } from '#support/text/error-line';
 import { createRoutineLineMatcher } from './internal/routine-lines.ts';
 
@@ -47,11 +46,6 @@ export async function readTextChunk(read: ReadFile, file: string, from: number):
   const missing = length - byteLength(whole);
   if (missing > 0 && missing < 4 && whole !== '') return chunk(whole, length - missing);
   return chunk(exact.data, length);
-}
-
-/** The line that stands for dropped output. */
-export function droppedNotice(bytes: number, file: string): string {
-  return `devcluster: older output was dropped (${formatByteSize(bytes)} of ${file}); budgets.output in devcluster.yml sets how much is kept`;
 }
 
 const encoder = new TextEncoder();

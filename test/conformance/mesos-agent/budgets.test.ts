@@ -77,7 +77,7 @@ describe('output over its budget', () => {
     const asText = await logsOf({ ...mesos, readRaw: async () => undefined });
     expect([asText[0], asText.length]).toEqual([notice, kept.length + 1]);
 
-    const text = kept.map((line) => `${line.text}\n`).join('');
+    const text = [notice!, ...kept].map((line) => `${line.text}\n`).join('');
     expect((await agent.get(`/files/download?path=${sandbox}/stdout`)).text === text).toBe(true);
     const copying = copyTaskOutput(mesos, await mesos.sandbox('noisy'), Promise.resolve(), () => {});
     await expect(copying).rejects.toThrow(/dropped [\d.]+ MB of stdout/);

@@ -1,5 +1,7 @@
 /** The `/files/read` endpoint of agents and masters, by which clients read the files in a sandbox. */
 
+import { formatByteSize } from '#support/text/byte-size';
+
 /**
  * The most bytes that `/files/read` of agents and masters returns at a time. Source: src/files/files.cpp of Apache
  * Mesos.
@@ -40,3 +42,10 @@ function utf8SequenceLength(leadingByte: number): number {
 
 /** The prefix of the line in a task's `stderr` in which the embedded agent reports why a health check has failed. */
 export const checkFailurePrefix = 'devcluster: the health check ';
+
+export const droppedNoticePrefix = 'devcluster: older output was dropped';
+
+/** The line that stands for dropped output. The embedded agent also begins a download with it. */
+export function droppedNotice(bytes: number, file: string): string {
+  return `${droppedNoticePrefix} (${formatByteSize(bytes)} of ${file}); budgets.output in devcluster.yml sets how much is kept`;
+}

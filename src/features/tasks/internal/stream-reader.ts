@@ -1,16 +1,15 @@
 // Reads one task's stdout or stderr line by line, applying `tail` and `since`. It copes with partial lines, truncated
 // files, and output that the agent has dropped.
 
-import { lengthOfCompleteUtf8, maxRawReadBytes, maxReadBytes, type ReadFile } from '#protocols/mesos/files';
-import type { MesosClient, Sandbox } from '../../../clients/mesos.ts';
 import {
   droppedNotice,
-  isAgentLine,
-  readTextChunk,
-  type TaskLines,
-  type TextChunk,
-  withoutAgentLines,
-} from '../files.ts';
+  lengthOfCompleteUtf8,
+  maxRawReadBytes,
+  maxReadBytes,
+  type ReadFile,
+} from '#protocols/mesos/files';
+import type { MesosClient, Sandbox } from '../../../clients/mesos.ts';
+import { isAgentLine, readTextChunk, type TaskLines, type TextChunk, withoutAgentLines } from '../files.ts';
 import { parseLineTime, type StatedTime, timeOfLine } from '../line-time.ts';
 import { inferZoneOffset } from '../log-zone.ts';
 import { createRoutineLineMatcher, type RoutineLineMatcher } from './routine-lines.ts';

@@ -1,9 +1,9 @@
 /** Implements the agent's /files API, by which clients browse and read sandboxes. */
 import { constants, type Stats } from 'node:fs';
 import { type FileHandle, lstat, opendir, readFile } from 'node:fs/promises';
-import { dirname, join, normalize, relative } from 'node:path';
+import { basename, dirname, join, normalize, relative } from 'node:path';
 import type { AgentExecutor, AgentFramework, AgentRecords } from '#protocols/mesos/agent-records';
-import { lengthOfCompleteUtf8, maxReadBytes } from '#protocols/mesos/files';
+import { droppedNotice, lengthOfCompleteUtf8, maxReadBytes } from '#protocols/mesos/files';
 import { taskRecordFile } from '#protocols/mesos/task-record';
 import { createLimiter } from '#support/async/limiter';
 import { openRegularFile } from '#support/files/file-io';
@@ -152,9 +152,11 @@ export function createSandboxFiles(
     async open(path) {
       const { file, realPath, size } = await withFileThread(() => open(path, 'download'));
       const start = getFirstKeptOffset(realPath, size);
+      const notice = Buffer.from(start > 0 ? `${droppedNotice(start, basename(realPath))}\n` : '');
       return {
-        size: size - start,
+        size: notice.length + size - start,
         async *pages() {
+          if (start > 0) yield notice;
           for (let cursor = start; cursor < size;) {
             const { data: page, offset } = await withFileThread(() =>
               readUntrimmed(file, realPath, cursor, Math.min(maxReadBytes, size - cursor)),
