@@ -9,7 +9,7 @@ import {
 import { parseTaskId } from '#protocols/devcluster/console-activity';
 import { createTimeoutSignal } from '#support/async/timeout-signal';
 import { messageOf, valueOr } from '#support/errors';
-import { buildTextFilter } from '#support/text/word-filter';
+import { parseFilter } from '#support/text/word-filter';
 import type { Clock } from '#support/time/clock';
 import { commonHeaders } from './browser-security.ts';
 import { openLog } from './logs.ts';
@@ -17,7 +17,7 @@ import { openLog } from './logs.ts';
 const maxRequests = 200;
 
 export async function serveAppRequests(settings: ConsoleSettings, query: URLSearchParams, clock: Clock) {
-  const [app, matches] = [query.get('app') ?? '', buildTextFilter(query.get('filter') ?? '')];
+  const [app, matches] = [query.get('app') ?? '', buildRequestFilter(query.get('filter') ?? '')];
   const range = { lines: searchedLines, bytes: 1_500_000, follows: false, signal: createTimeoutSignal(10_000), clock };
   const problems: string[] = [];
   const readLog = async (node: string, component: string) => {
@@ -32,7 +32,7 @@ export async function serveAppRequests(settings: ConsoleSettings, query: URLSear
     [...new Set(query.get(parameter)?.split(',').filter(Boolean))].map((node) => readLog(node, component));
   const matching = (await Promise.all([...readLogs('nodes', 'load-balancer'), ...readLogs('consoles', 'console')]))
     .flat()
-    .filter(({ method, host, path, status, node }) => matches(`${method} ${host}${path} ${status} ${node}`))
+    .filter(matches)
     .sort((a, b) => Date.parse(b.at) - Date.parse(a.at));
   const body: AppRequests = {
     requests: matching.slice(0, maxRequests),
@@ -40,6 +40,16 @@ export async function serveAppRequests(settings: ConsoleSettings, query: URLSear
     problems: [...new Set(problems)].sort(),
   };
   return { status: 200, headers: commonHeaders, body };
+}
+
+/** A term such as `200` only matches the status, since paths and ports may have the same digits. */
+function buildRequestFilter(filter: string): (request: LoggedRequest) => boolean {
+  const terms = parseFilter(filter);
+  return ({ method, host, path, status, node }) => {
+    const line = `${method} ${path} ${status} ${node} ${method} ${host}${path} ${status}`.toLowerCase();
+    const hasTerm = (term: string) => (/^[1-5]\d\d$/.test(term) ? status === term : line.includes(term));
+    return terms.every((term) => hasTerm(term.text) !== term.isExcluded);
+  };
 }
 
 /** @returns undefined unless the line is about a request to this app */

@@ -32,7 +32,7 @@ export interface RequestRecord {
   reason?: string | undefined;
   /** What the task has done wrong, if the proxy has responded in its place. */
   gatewayFailure?: GatewayFailure | undefined;
-  hasLoggedLeaving?: boolean;
+  isLogged?: boolean;
 }
 
 /** A few requests with very long paths must not push all others out of the log. */
@@ -73,16 +73,19 @@ export function isNodeFailure(error: Error): boolean {
 
 /** Writes the line of a request whose client has stopped waiting, since the app may never respond. */
 export function recordClientLeaving(recorder: RequestRecorder, record: RequestRecord): void {
-  if (!record.hasLoggedLeaving) writeLine(recorder, record, 'aborted', 'The client left before the app responded.');
-  record.hasLoggedLeaving = true;
+  writeLine(recorder, record, 'aborted', 'The client left before the app responded.');
 }
 
+/** A request gets one line, even if the app responds after its client has left. */
 function writeLine(
   { log, clock }: RequestRecorder,
-  { exchange, startedAt, app, task }: RequestRecord,
+  record: RequestRecord,
   status: number | 'aborted',
   reason: string | undefined,
 ): void {
+  if (record.isLogged) return;
+  record.isLogged = true;
+  const { exchange, startedAt, app, task } = record;
   const { method, host } = exchange.request;
   log.info('request', {
     method: shorten(method),

@@ -18,11 +18,15 @@ afterEach(cleanUp);
 const task = 'web.instance-6e9074ef-fa65-11ee-8000-000000000000._app.1';
 
 /** Returns the load balancer's line for a request that ended at this second. */
-function formatLine(second: number, path: string, { app = '/web', host = 'example.com', taskId = task } = {}): string {
+function formatLine(
+  second: number,
+  path: string,
+  { app = '/web', host = 'example.com', taskId = task, status = 200 } = {},
+): string {
   let line = '';
   const log = createLogger((text) => (line = text), 'load-balancer');
   const clock = createManualClock();
-  const exchange = { request: { method: 'GET', host, path }, status: 200 } as Exchange;
+  const exchange = { request: { method: 'GET', host, path }, status } as Exchange;
   const record = {
     exchange,
     startedAt: clock.monotonic() - 3,
@@ -94,6 +98,14 @@ describe("an app's requests", () => {
     expect([requests.length, requests[0]?.path, total]).toEqual([200, '/8999/', 5000]);
     expect(listPaths(await read('get /4000/'))).toEqual(['/4000/']);
     expect(listPaths(await read('/3999/'))).toEqual([]);
+  });
+
+  it('are found by their method and path as a phrase, and a status is only compared with the status', async () => {
+    const { append, read } = await startWithFiles('node-1');
+    append('node-1', formatLine(1, '/s/404'), formatLine(2, '/200', { host: 'shop:20001', status: 500 }));
+    expect(listPaths(await read('"GET /s/404"'))).toEqual(['/s/404']);
+    expect(listPaths(await read('GET -200'))).toEqual(['/200']);
+    expect(listPaths(await read('shop:20001/200'))).toEqual(['/200']);
   });
 
   it('stay when the log is rotated', async () => {

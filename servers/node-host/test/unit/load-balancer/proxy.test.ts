@@ -356,6 +356,7 @@ describe('a request that gets no response', () => {
       expect.stringMatching(/path=\/ .* status=aborted time=61000ms reason="The client left/),
     ]);
     await proxy.apps[0]!.receive('HTTP/1.1 500 Broken pipe\r\nContent-Length: 0\r\n\r\n');
+    expect(proxy.log).toHaveLength(1);
     expect(proxy.balancer.failedRequests.list()).toEqual([]);
   });
 
