@@ -246,14 +246,16 @@ describe.skipIf(noBrowser)('changes in the console', () => {
     );
   });
 
-  it('says that a number of instances is too large, where no dialog covers that', async () => {
+  it('asks before a huge scaling, and says that it is too large where no dialog covers that', async () => {
     await deploy('many', { ...sleeper, instances: 0 });
     const page = await visit('apps/%2Fmany');
     await click(page, 'Scale');
     await page.getByRole('spinbutton').fill('99999999999');
     await confirm(page, 'Scale');
+    const question = page.getByRole('dialog').filter({ hasText: '99,999,999,999 more instances' });
+    await question.getByRole('button', { name: 'Scale' }).click();
     await page.getByText('/instances: 99999999999 is too large').waitFor();
-    await page.getByRole('dialog').waitFor({ state: 'detached' });
+    await expect.poll(() => page.getByRole('dialog').count()).toBe(0);
   });
 
   it('names the apps that depend on a removed one', async () => {

@@ -21,8 +21,8 @@ it.skipIf(noBrowser)(
     onTestFinished(() => browser.close());
     const context = await newContext(browser);
     const [page, list] = [await context.newPage(), await context.newPage()];
-    const createApp = async (app: object, nodes: string) => {
-      const json = { ...app, constraints: [['node', 'LIKE', nodes]] };
+    const createApp = async (app: object, nodes: string, constraints: string[][] = []) => {
+      const json = { ...app, constraints: [['node', 'LIKE', nodes], ...constraints] };
       expect((await httpJson(`${endpoints.marathon}/v2/apps`, { method: 'POST', json })).status).toBe(201);
     };
 
@@ -39,7 +39,7 @@ it.skipIf(noBrowser)(
     await list.route(/\/marathon\//, (route) => route.abort());
     await expectTextToAppear(page, 'to be rescheduled', () => workspace.run('node', 'kill', node, '--json').json());
     await list
-      .getByRole('row', { name: new RegExp(`unchecked .* checking 0 of 1 .* rescheduled: ${node} is unreachable`) })
+      .getByRole('row', { name: new RegExp(`unchecked .* checking \\? of 1 .* rescheduled: ${node} is unreachable`) })
       .waitFor();
     await list.getByText('running on 2 of 3 nodes').waitFor();
     await list.getByRole('region', { name: 'Outage' }).getByText(`1 of 3 nodes is down: ${node}`).waitFor();
@@ -50,8 +50,19 @@ it.skipIf(noBrowser)(
     await page.goto(`${url}/#/apps/%2Funchecked`);
     await page.getByRole('list', { name: 'Nodes that can’t take it' }).getByText(`${node} doesn’t answer`).waitFor();
 
+    // The second instance gets no node, so the app keeps its problem when the page loses the cluster.
+    await createApp({ ...sleeper, id: '/half', instances: 2 }, 'node-1', [['hostname', 'UNIQUE']]);
+    await list.goto(`${url}/#/apps/%2Fhalf/tasks`);
+    await list.unrouteAll();
+    await list.locator('header .condition.waiting').waitFor();
+    await list.getByRole('link', { name: 'Resources' }).click();
+    await list.getByRole('img', { name: /^Memory/ }).waitFor();
+    await list.getByRole('row', { name: /running node-1/ }).waitFor();
+
     await page.getByRole('link', { name: 'Apps' }).click();
     await workspace.run('stop');
+    await list.getByRole('row', { name: /checking node-1/ }).waitFor();
+    await list.getByText('Waiting for figures').waitFor();
     await page.getByText('The cluster doesn’t answer').first().waitFor();
     await page.getByRole('link', { name: 'moved' }).first().click();
     await page.getByRole('heading', { name: 'moved' }).waitFor();

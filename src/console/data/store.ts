@@ -106,7 +106,7 @@ export const workloads = computed<readonly AppSummary[]>(() => {
     // A hidden tab polls no incidents, and its title doesn't count them.
     const hasIncidents = idsWithKnownIncidents.value.has(item.id) || !visible.value;
     const own = incidents.value.get(item.id);
-    const inputs = [own, diagnosis, find, hasDiagnosis, hasIncidents, deployingPods.has(item.id)];
+    const inputs = [own, diagnosis, find, isUpToDate.value, hasDiagnosis, hasIncidents, deployingPods.has(item.id)];
     const last = rowCache.get(item);
     if (last?.inputs.every((input, i) => input === inputs[i])) return last.workload;
     const summary = summarizeWorkload(item, {
@@ -115,7 +115,7 @@ export const workloads = computed<readonly AppSummary[]>(() => {
       findNode: find,
       incidents: own,
     });
-    const workload = applyCoverage(summary, { hasDiagnosis, hasIncidents });
+    const workload = applyCoverage(summary, { isUpToDate: isUpToDate.value, hasDiagnosis, hasIncidents });
     rowCache.set(item, { inputs, workload });
     return workload;
   };

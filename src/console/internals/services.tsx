@@ -20,6 +20,7 @@ import { useResource } from '../parts/use-resource.ts';
 interface ServiceRef {
   node: string;
   component: Component;
+  isDown: boolean;
 }
 
 const views = [
@@ -86,7 +87,9 @@ export function ServicesView({ item }: { item: string | undefined }) {
 }
 
 function findService({ nodes }: ConsoleCluster, item: string | undefined): ServiceRef | undefined {
-  const all = nodes.flatMap(({ name, services }) => services.map(({ component }) => ({ node: name, component })));
+  const all = nodes.flatMap(({ name, services }) =>
+    services.map(({ component, state }) => ({ node: name, component, isDown: state === 'down' })),
+  );
   return all.find(({ node, component }) => `${node}/${component}` === item) ?? all[0];
 }
 
@@ -145,12 +148,12 @@ function settingsPath({ node, component }: ServiceRef): string | undefined {
 }
 
 function Settings(service: ServiceRef) {
-  const path = settingsPath(service);
+  const path = service.isDown ? undefined : settingsPath(service);
   const { value, error } = useResource(
     async (signal) => (path === undefined ? {} : getJson<Record<string, unknown>>(path, signal)),
     [path],
   );
-  if (path === undefined) return <p class="empty">{componentTitle(service.component)} doesn’t publish its settings.</p>;
+  if (path === undefined) return <p class="empty">{explainMissingSettings(service)}</p>;
   if (!value) return error ? <p class="empty">{error}</p> : <Loading />;
   const hasLeader = service.component === 'marathon' || service.component === 'mesos-master';
   return (
@@ -159,6 +162,11 @@ function Settings(service: ServiceRef) {
       <DescriptionList kind="mono" entries={flattenSettings(value)} />
     </div>
   );
+}
+
+function explainMissingSettings({ component, isDown }: ServiceRef): string {
+  if (isDown) return 'It is down, so its settings are unknown.';
+  return component === 'mesos-agent' ? 'Mesos doesn’t list this agent yet.' : 'It doesn’t publish its settings.';
 }
 
 /** The settings that have a value, by dotted names. */

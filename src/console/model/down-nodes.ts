@@ -26,6 +26,13 @@ export function listNodeStates(nodes: readonly ConsoleNode[]): TaskNode[] {
   }));
 }
 
+/** Whether a node may run tasks that Marathon doesn't know of. Those of a node that has ended have ended with it. */
+export function mayHideTasks({ state, services }: ConsoleNode): boolean {
+  if (state === 'failed' || state === 'stopped') return false;
+  const isAgentDown = services.some((each) => each.component === 'mesos-agent' && each.state === 'down');
+  return isAgentDown || state === 'paused' || state === 'partitioned';
+}
+
 export function isUnresponsive({ services }: Pick<ConsoleNode, 'services'>): boolean {
   return services.length > 0 && services.every(({ state }) => state === 'down');
 }

@@ -5,7 +5,7 @@ import { toAppState } from '../../features/app-state/state.ts';
 import { demandOfPod } from '../../features/diagnosis/capacity.ts';
 import type { Diagnosis } from '../../features/diagnosis/diagnose.ts';
 import { usesResources } from '../../features/diagnosis/lost-nodes.ts';
-import { plural } from './format.ts';
+import { formatCpus, formatMemory, plural } from './format.ts';
 import { type Condition, isStuck } from './reasons.ts';
 
 /** An app or a pod as lists show it. */
@@ -32,7 +32,7 @@ export interface AppSummary {
   readonly nodes: readonly string[];
   readonly labels: Readonly<Record<string, string>>;
   readonly deploying: boolean;
-  /** It is false if the counts are only what Marathon has heard last. */
+  /** It is false if the counts are only what Marathon, or the page, has heard last. */
   readonly isCertain: boolean;
   readonly unseenTaskIds: readonly string[];
 }
@@ -73,16 +73,25 @@ export function needsAttention({ condition, runtime, isStuck }: AppSummary): boo
 
 /** What has arrived about an app or a pod as it is now. */
 export interface Coverage {
+  /** Whether the page has caught up with the cluster since it last lost touch. */
+  isUpToDate: boolean;
   hasDiagnosis: boolean;
   hasIncidents: boolean;
 }
 
 /** Replaces a condition that the facts don't bear out yet by `checking`. A known problem stays until it is disproved. */
-export function applyCoverage(summary: AppSummary, { hasDiagnosis, hasIncidents }: Coverage): AppSummary {
+export function applyCoverage(summary: AppSummary, coverage: Coverage): AppSummary {
+  const { isUpToDate, hasDiagnosis, hasIncidents } = coverage;
   const isKnown = hasDiagnosis && (hasIncidents || summary.condition !== 'running');
   // Only Marathon can tell whether the instance of a lost node has been replaced meanwhile.
   const stays = summary.runtime === 'finished' || (needsAttention(summary) && summary.runtime !== 'lost');
-  return isKnown || stays ? summary : { ...summary, condition: 'checking' };
+  const condition = isKnown || stays ? summary.condition : 'checking';
+  return { ...summary, condition, isCertain: summary.isCertain && isUpToDate };
+}
+
+/** Formats how many instances serve, such as `2 of 3`. */
+export function formatUpCount({ isCertain, healthy, running, instances }: AppSummary): string {
+  return `${isCertain ? (healthy ?? running) : '?'} of ${instances}`;
 }
 
 export function describeInstanceCount(summary: AppSummary): string {
@@ -92,6 +101,20 @@ export function describeInstanceCount(summary: AppSummary): string {
   if (oldInstancesUp > 0 && runtime !== 'running' && needsAttention(summary))
     return `new version ${toAppState(runtime)}; ${plural(oldInstancesUp, 'old instance')} ${state}`;
   return count > instances ? `${count} ${state}, ${instances} wanted` : `${count} of ${instances} ${state}`;
+}
+
+/** More new instances than this may be a typing mistake, which could fill the machine. */
+const maxUnquestionedGrowth = 50;
+
+/** Words the warning about a number of instances that is far above the present one. */
+export function describeLargeGrowth(
+  { id, instances, cpus, mem }: Pick<AppSummary, 'id' | 'instances' | 'cpus' | 'mem'>,
+  desired: number,
+): string | undefined {
+  const added = desired - instances;
+  if (added <= maxUnquestionedGrowth) return undefined;
+  const demand = `${formatCpus(added * cpus)} cpu and ${formatMemory(added * mem)}`;
+  return `${id} gets ${plural(added, 'more instance')}, which need ${demand}. Marathon starts as many as fit.`;
 }
 
 /** Computes the seconds until the next launch, `seconds` after the diagnosis was made. */

@@ -6,6 +6,7 @@ import { isMarathonUnavailable } from '../data/live.ts';
 import { query, setQuery } from '../data/router.ts';
 import { apps, loaded, pods, workloads } from '../data/store.ts';
 import { plural } from '../model/format.ts';
+import { formatUpCount } from '../model/workloads.ts';
 import { hueOf } from '../parts/activity-stream.tsx';
 
 /** The feed outlives the page, so that its lines are still there after a visit to another one. */
@@ -44,7 +45,8 @@ function AppChoices({ selectedApps }: { selectedApps: readonly string[] }) {
       {!loaded.value && isMarathonUnavailable.value && <p class="empty">Waiting for Marathon</p>}
       {workloads.value
         .toSorted((a, b) => (a.id < b.id ? -1 : 1))
-        .map(({ id, condition, running, healthy, instances }) => {
+        .map((workload) => {
+          const { id, condition } = workload;
           const definition = apps.value.get(id) ?? pods.value.get(id)?.spec;
           const crashes = definition && feed.activity.value && restartsOf(definition, feed.activity.value);
           return (
@@ -53,9 +55,7 @@ function AppChoices({ selectedApps }: { selectedApps: readonly string[] }) {
                 {id}
               </strong>
               <span class={`condition ${condition}`} title={condition}>
-                {condition === 'checking' || condition === 'unknown'
-                  ? condition
-                  : `${healthy ?? running} of ${instances}`}
+                {condition === 'checking' || condition === 'unknown' ? condition : formatUpCount(workload)}
               </span>
               <span class="soft small">
                 {crashes &&

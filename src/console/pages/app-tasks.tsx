@@ -2,10 +2,11 @@ import { computed } from '@preact/signals';
 import { useRef } from 'preact/hooks';
 import type { AppInfo } from '#protocols/marathon/types';
 import { findNodeName } from '../data/addresses.ts';
+import { isUpToDate } from '../data/coverage.ts';
 import { queryJson } from '../data/requests.ts';
 import { navigate } from '../data/router.ts';
 import { apps, diagnoses, pods, workloads } from '../data/store.ts';
-import { usage, useSamples } from '../data/usage.ts';
+import { findCurrentUsage, useSamples } from '../data/usage.ts';
 import { formatDuration, formatMemory, formatState } from '../model/format.ts';
 import { formatRoute, type TaskView } from '../model/routes.ts';
 import {
@@ -173,7 +174,8 @@ function State({ id, row }: { id: string; row: TaskRow }) {
     row.healthy === undefined &&
     (apps.value.get(id)?.healthChecks?.length ?? 0) > 0;
   const app = workloads.value.find((each) => each.id === id);
-  const doubt = app?.condition === 'checking' ? 'checking' : app?.unseenTaskIds.includes(row.id) && 'unknown';
+  const isChecking = !isUpToDate.value || app?.condition === 'checking';
+  const doubt = isChecking ? 'checking' : app?.unseenTaskIds.includes(row.id) && 'unknown';
   if (doubt && toneOf(row) === 'good') return <span class={`condition ${doubt}`}>{doubt}</span>;
   const state = isRetry ? 'trying again' : stateOf(row) + (isPending ? ', not healthy yet' : '');
   return (
@@ -196,8 +198,9 @@ function stateOf({ state, healthy, end, live, old }: TaskRow): string {
 }
 
 /** What the task uses of the memory that it may have. */
-function Memory({ row: { executorId, live, mem } }: { row: TaskRow }) {
-  const { samples = [], memory: limit = 0 } = usage.value.get(executorId) ?? {};
+function Memory({ row }: { row: TaskRow }) {
+  const { live, mem } = row;
+  const { samples = [], memory: limit = 0 } = findCurrentUsage(row, now.value) ?? {};
   const memory = mem === undefined ? limit : mem * 2 ** 20;
   const used = samples.at(-1)?.memory;
   if (!live || used === undefined) return null;

@@ -25,6 +25,7 @@ import { toNodeState } from '../model/down-nodes.ts';
 import { formatCpus, formatMemory, plural } from '../model/format.ts';
 import { formatRoute } from '../model/routes.ts';
 import type { AppSummary } from '../model/workloads.ts';
+import { formatUpCount } from '../model/workloads.ts';
 import { AppLink } from '../parts/app-link.tsx';
 import { LoadingFromMarathon } from '../parts/loading.tsx';
 import { DiagnosisText } from '../parts/sentence.tsx';
@@ -277,7 +278,7 @@ function AppRow({ workload, depth }: { workload: AppSummary; depth: number }) {
         <span class={`condition ${condition}`}>{condition}</span>
       </span>
       <span role="cell" class={upCount < instances ? 'short' : ''}>
-        {`${workload.isCertain ? upCount : '?'} of ${instances}`}
+        {formatUpCount(workload)}
       </span>
       <span role="cell" class="reason">
         {diagnosis && <DiagnosisText diagnosis={diagnosis} />}

@@ -7,6 +7,7 @@ import { selectMainIncident } from '../model/incidents.ts';
 import { conditions, toneOf } from '../model/reasons.ts';
 import { formatRoute } from '../model/routes.ts';
 import type { AppSummary } from '../model/workloads.ts';
+import { formatUpCount } from '../model/workloads.ts';
 import { Breakable } from '../parts/breakable.tsx';
 import { IncidentText } from '../parts/incident-text.tsx';
 import { DiagnosisText, NextTry } from '../parts/sentence.tsx';
@@ -38,7 +39,7 @@ export function Attention({ group }: { group: string }) {
 }
 
 function Item({ workload }: { workload: AppSummary }) {
-  const { id, condition, detail, runtime, healthy, running, instances, oldInstancesUp } = workload;
+  const { id, condition, detail, runtime, oldInstancesUp } = workload;
   const diagnosis = diagnoses.value.get(id);
   const own = incidents.value.get(id) ?? [];
   const incident = condition === 'degraded' ? selectMainIncident(own) : undefined;
@@ -50,9 +51,7 @@ function Item({ workload }: { workload: AppSummary }) {
           <Breakable>{id}</Breakable>
         </a>
         <div class="count">
-          {diagnosis && oldInstancesUp > 0
-            ? `new version ${toAppState(runtime)}`
-            : `${workload.isCertain ? (healthy ?? running) : '?'} of ${instances} up`}
+          {diagnosis && oldInstancesUp > 0 ? `new version ${toAppState(runtime)}` : `${formatUpCount(workload)} up`}
           {diagnosis?.kind === 'ended' && ', '}
           {diagnosis ? <NextTry diagnosis={diagnosis} /> : incident && `, ${plural(own.length, 'incident')}`}
         </div>

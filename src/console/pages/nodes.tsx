@@ -1,15 +1,15 @@
 import { useState } from 'preact/hooks';
 import './nodes.css';
-import type { ConsoleCluster, ConsoleNode, ConsoleService } from '#protocols/devcluster/console';
+import type { ConsoleCluster, ConsoleNode, ConsoleService, NodeActionResult } from '#protocols/devcluster/console';
 import { usesResources } from '../../features/diagnosis/lost-nodes.ts';
 import { actOnNode, type NodeAction } from '../data/actions.ts';
 import { findNodeName } from '../data/addresses.ts';
 import { type Agent, agents } from '../data/agents.ts';
-import { areNodesCurrent } from '../data/coverage.ts';
+import { areNodesCurrent, isUpToDate } from '../data/coverage.ts';
 import { componentTitle, isMarathonUnavailable } from '../data/live.ts';
 import { apps, cluster, clusterChanges, loaded, pods } from '../data/store.ts';
 import { isIsolated, nodeServing, outageOf } from '../model/cluster.ts';
-import { toNodeState } from '../model/down-nodes.ts';
+import { mayHideTasks, toNodeState } from '../model/down-nodes.ts';
 import { formatCpus, formatMemory, formatTime, plural } from '../model/format.ts';
 import { formatRoute } from '../model/routes.ts';
 import { ActionButton } from '../parts/action-button.tsx';
@@ -72,7 +72,7 @@ function Node({ node, currentCluster }: { node: ConsoleNode; currentCluster: Con
           <Service key={service.component} service={service} node={name} />
         ))}
       </ul>
-      <Load agent={agent} name={name} down={down} />
+      <Load agent={agent} node={node} />
       {currentCluster.faults === true && <Faults node={node} currentCluster={currentCluster} />}
       {currentCluster.faults !== true && currentCluster.target === undefined && (
         <Commands node={node} currentCluster={currentCluster} />
@@ -102,15 +102,17 @@ function toneOfService(state: ConsoleService['state']): string {
   return state === 'running' && areNodesCurrent.value ? 'good' : 'checking';
 }
 
-function describeTaskCount(count: number): string {
-  if (loaded.value) return plural(count, 'task');
-  return isMarathonUnavailable.value ? 'Tasks unknown' : 'Loading its tasks…';
+function describeTaskCount(node: ConsoleNode, count: number): string {
+  if (!loaded.value && !isMarathonUnavailable.value) return 'Loading its tasks…';
+  const isKnown = loaded.value && !mayHideTasks(node) && (isUpToDate.value || toNodeState(node).down);
+  return isKnown ? plural(count, 'task') : 'Tasks unknown';
 }
 
 const maxListedApps = 6;
 
 /** The resources in use on a node. */
-function Load({ agent, name, down }: { agent: Agent | undefined; name: string; down: boolean }) {
+function Load({ agent, node }: { agent: Agent | undefined; node: ConsoleNode }) {
+  const { name, down } = toNodeState(node);
   const isHere = (host = '', agentId?: string) => findNodeName(host, agentId) === name;
   const ofApps = [...apps.value.values()].map(({ id, tasks = [] }) => ({
     id,
@@ -154,7 +156,7 @@ function Load({ agent, name, down }: { agent: Agent | undefined; name: string; d
         </p>
       )}
       <p>
-        <strong>{describeTaskCount(tasks)}</strong>{' '}
+        <strong>{describeTaskCount(node, tasks)}</strong>{' '}
         {workloadsOnNode.slice(0, maxListedApps).map(({ id, count }) => (
           <a key={id} href={formatRoute({ page: 'app', id, tab: 'output' })}>
             {id}
@@ -179,7 +181,7 @@ const actions: Readonly<Record<NodeAction, { title: string; means: string; done:
     done: 'is partitioned',
   },
   heal: { title: 'Heal', means: 'Reconnects it to the other nodes', done: 'reaches the others again' },
-  start: { title: 'Start', means: 'Starts whatever isn’t running', done: 'is being started' },
+  start: { title: 'Start', means: 'Starts whatever isn’t running', done: 'has started' },
 };
 
 function listPossibleActions(node: ConsoleNode, currentCluster: ConsoleCluster): NodeAction[] {
@@ -195,11 +197,22 @@ function listPossibleActions(node: ConsoleNode, currentCluster: ConsoleCluster):
   return ['kill', 'pause', 'partition'];
 }
 
+function describeWaitingApps({ waitingApps = [] }: NodeActionResult = {}): string {
+  if (waitingApps.length === 0) return '';
+  return waitingApps.length === 1
+    ? `, but ${waitingApps[0]} isn’t back yet`
+    : `, but ${waitingApps.length} apps aren’t back yet`;
+}
+
 function Faults({ node, currentCluster }: { node: ConsoleNode; currentCluster: ConsoleCluster }) {
   const { name } = node;
   const isOtherDown = currentCluster.nodes.some((other) => other !== node && toNodeState(other).down);
   const [isConfirming, setConfirming] = useState(false);
-  const act = (action: NodeAction) => performAction(`${name} ${actions[action].done}`, () => actOnNode(name, action));
+  const act = (action: NodeAction) =>
+    performAction(
+      (result) => `${name} ${actions[action].done}${describeWaitingApps(result as NodeActionResult | undefined)}`,
+      () => actOnNode(name, action),
+    );
   return (
     <footer class="line">
       {listPossibleActions(node, currentCluster).map((action) => (

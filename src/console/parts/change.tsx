@@ -8,13 +8,14 @@ import { listAffectedIds } from '#protocols/marathon/workload';
 import { readUpgrade } from '../../features/rollout/read-upgrade.ts';
 import { readInfo, readPodVersion, readQueue, readSomeApps, readVersion } from '../data/marathon.ts';
 import { getJson } from '../data/requests.ts';
-import { apps, cluster, deployments, pods, queue } from '../data/store.ts';
+import { apps, cluster, deployments, pods, queue, workloads } from '../data/store.ts';
 import { describeDependents } from '../model/dependents.ts';
 import { describeTaskRisk, type Effect, mayStopHealthyTasks } from '../model/upgrade-risk.ts';
 import { DataLossNote } from './data-loss-note.tsx';
 import { Dialog } from './dialog.tsx';
 import { performAction } from './notices.tsx';
 import './change.css';
+import { describeLargeGrowth } from '../model/workloads.ts';
 
 interface Change {
   /** Such as “Restart /web?”. */
@@ -44,15 +45,17 @@ addEventListener('hashchange', () => {
 });
 
 /**
- * Sends a change. It asks first if the change removes an app, may stop healthy tasks, or is meant for a target, which
- * other people use.
+ * Sends a change. It asks first if the change removes an app, adds very many instances, may stop healthy tasks, or is
+ * meant for a target, which other people use.
  * @returns false if the user has declined
  * @throws what `send` throws
  */
 export async function submitChange(change: Change, force: boolean): Promise<boolean> {
   const { effects = [], details, isConfirmed } = change;
   const cancellations = force ? listCancellations(effects) : [];
-  const warnings = (await Promise.all([...effects, ...cancellations].map(findWarning))).flatMap((each) => each ?? []);
+  const warnings = (await Promise.all([...effects, ...cancellations].map(findWarning)))
+    .concat(effects.map(findGrowthWarning))
+    .flatMap((each) => each ?? []);
   const send = () => change.send(force).then(() => true);
   const needsConsent = Boolean(details) || listRemovedIds(change).length > 0 || cluster.peek()?.target !== undefined;
   if (warnings.length === 0 && (isConfirmed || !needsConsent)) return send();
@@ -87,6 +90,11 @@ function listCancellations(effects: readonly Effect[]): Effect[] {
   const locks = deployments.peek().map(listAffectedIds);
   const others = locks.flatMap((ids) => (ids.some(isOwn) ? ids.filter((id) => !isOwn(id)) : []));
   return others.map((id) => ({ kind: 'cancel', id }));
+}
+
+function findGrowthWarning({ id, instances }: Effect): string | undefined {
+  const workload = workloads.peek().find((each) => each.id === id);
+  return workload && instances !== undefined ? describeLargeGrowth(workload, instances) : undefined;
 }
 
 /** A failed check stops no change. */
@@ -130,7 +138,10 @@ export function ChangeQuestion() {
     >
       {change.details}
       {removedIds.length > 0 && (
-        <p>This removes {removedIds.join(', ')}: the instances end, and the definition and versions are forgotten.</p>
+        <p>
+          This removes {removedIds.join(', ')}, and ends the instances. Marathon may keep the versions for a later app
+          with the same id.
+        </p>
       )}
       {removedIds.map((id) => (
         <DataLossNote key={id} id={id} />

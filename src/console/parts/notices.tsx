@@ -45,13 +45,14 @@ function dismiss(id: number): void {
  * @returns whether it succeeded
  */
 export async function performAction(
-  successText: string,
+  successText: string | ((result: unknown) => string),
   action: (force: boolean) => Promise<unknown>,
   force = false,
 ): Promise<boolean> {
   try {
-    if ((await action(force)) === false) return false;
-    showNotice({ tone: 'good', text: successText });
+    const result = await action(force);
+    if (result === false) return false;
+    showNotice({ tone: 'good', text: typeof successText === 'string' ? successText : successText(result) });
     return true;
   } catch (error) {
     const canForce = error instanceof RequestError && error.lockedBy.length > 0 && !force;

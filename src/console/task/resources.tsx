@@ -1,14 +1,14 @@
-import { usage } from '../data/usage.ts';
+import { findCurrentUsage } from '../data/usage.ts';
 import { formatCpus, formatMemory } from '../model/format.ts';
 import type { TaskRow } from '../model/tasks.ts';
 import { chartPoints, cpusUsed } from '../model/usage.ts';
-import { Loading } from '../parts/loading.tsx';
+import { now } from '../parts/time.tsx';
 
 /** A task's use of resources since the page began to sample it, relative to its limits. */
 export function Resources({ task }: { task: TaskRow }) {
   if (!task.live) return <p class="empty">It has ended, and uses nothing any more.</p>;
-  const taskUsage = usage.value.get(task.executorId);
-  if (!taskUsage) return <Loading what="the first figures" />;
+  const taskUsage = findCurrentUsage(task, now.value);
+  if (!taskUsage) return <p class="empty">Waiting for figures from its node…</p>;
   const { samples, cpus, memory } = taskUsage;
   const used = cpusUsed(samples);
   return (

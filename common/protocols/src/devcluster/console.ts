@@ -145,3 +145,9 @@ export function encodeConsoleSettings(settings: ConsoleSettings): Record<string,
 export function readConsoleSettings(env: Readonly<Record<string, string>>): ConsoleSettings {
   return JSON.parse(env[settingsVariable] ?? '') as ConsoleSettings;
 }
+
+/** The response to an action on a node. */
+export interface NodeActionResult {
+  /** The apps and pods that still lack instances after a start, as when they need another node. */
+  readonly waitingApps?: readonly string[];
+}

@@ -3,8 +3,9 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import type { ConsoleSettings } from '#protocols/devcluster/console';
+import type { ConsoleSettings, NodeActionResult } from '#protocols/devcluster/console';
 import { keepFetchSettingsVariable } from '#protocols/devcluster/fetch-settings';
+import { valueOr } from '#support/errors';
 import { HttpError, type HttpResult } from '#support/http/server';
 import { packageRoot } from '#support/package/package-root';
 import { commonHeaders } from './browser-security.ts';
@@ -57,18 +58,29 @@ export async function runNodeAction(
     output += text;
   });
   const [code] = (await once(child, 'close')) as [number | null];
-  if (code === 0) return accepted;
-  throw new HttpError(statusByExitCode[code ?? 1] ?? 500, parseCommandError(output));
+  return toActionResponse(code ?? 1, output);
+}
+
+/** A start has succeeded even if apps aren't back, since the page explains each of those. @throws HttpError */
+export function toActionResponse(exitCode: number, output: string): HttpResult {
+  if (exitCode === 0) return accepted;
+  const { code, message, hint, details } = parseCommandError(output);
+  if (code === 'APPS_NOT_BACK')
+    return { ...accepted, body: { waitingApps: details?.apps ?? [] } satisfies NodeActionResult };
+  throw new HttpError(statusByExitCode[exitCode] ?? 500, { message, ...(hint === undefined ? {} : { hint }) });
 }
 
 /** The HTTP status for each exit code of the command. */
 const statusByExitCode: Readonly<Record<number, number>> = { 2: 400, 3: 501, 4: 504, 5: 404, 6: 409 };
 
-function parseCommandError(output: string): { message: string; hint?: string } {
-  try {
-    const { message, hint } = (JSON.parse(output) as { error: { message: string; hint?: string } }).error;
-    return { message, ...(hint === undefined ? {} : { hint }) };
-  } catch {
-    return { message: output.trim() || 'The command failed without a message' };
-  }
+interface CommandError {
+  code?: string;
+  message: string;
+  hint?: string;
+  details?: { apps?: string[] };
+}
+
+function parseCommandError(output: string): CommandError {
+  const error = valueOr(() => (JSON.parse(output) as { error?: CommandError }).error, undefined);
+  return error ?? { message: output.trim() || 'The command failed without a message' };
 }

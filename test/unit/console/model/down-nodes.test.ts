@@ -1,7 +1,12 @@
 import { expect, it } from 'vitest';
 import type { ConsoleNode } from '#protocols/devcluster/console';
 import type { Task } from '#protocols/marathon/types';
-import { createNodeFinder, markLostTasks, toNodeState } from '../../../../src/console/model/down-nodes.ts';
+import {
+  createNodeFinder,
+  markLostTasks,
+  mayHideTasks,
+  toNodeState,
+} from '../../../../src/console/model/down-nodes.ts';
 import { diagnoseLostNode } from '../../../../src/features/diagnosis/lost-nodes.ts';
 import { buildAppInfo } from '../../../support/builders.ts';
 
@@ -53,4 +58,16 @@ it('a node whose state is unknown is down when none of its services answers', ()
   const down = { ...service, state: 'down' } as const;
   const isDown = (...services: ConsoleNode['services']) => toNodeState(node('a', '', { services })).down;
   expect([isDown(down), isDown(down, { ...service, state: 'running' }), isDown()]).toEqual([true, false, false]);
+});
+
+it.each([
+  ['running', 'running', false],
+  ['failed', 'down', false],
+  ['partitioned', 'running', true],
+  ['paused', 'down', true],
+  ['running', 'down', true],
+  [undefined, 'down', true],
+] as const)('knows whether a node that is %s, with an agent that is %s, may hide tasks', (state, agent, expected) => {
+  const services = [{ component: 'mesos-agent', state: agent }];
+  expect(mayHideTasks(node('a', '10.0.0.1', { state, services } as Partial<ConsoleNode>))).toBe(expected);
 });
