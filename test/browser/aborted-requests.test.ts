@@ -128,6 +128,21 @@ describe.skipIf(noBrowser)('a console whose requests are aborted', () => {
     expect(sent).toEqual([]);
   });
 
+  it('says that a change is live if its deployment ends before Undo is confirmed', async () => {
+    const cmd = `until test -e ${workspace.folder}/ready; do sleep 0.1; done; touch up; ${sleeper.cmd}`;
+    const app = { ...sleeper, id: 'late', cmd, healthChecks: createHealthChecks('test -e up') };
+    await writeFile(join(workspace.folder, 'late.json'), JSON.stringify(app));
+    await workspace.run('deploy', 'late.json', '--no-wait', '--json').json();
+    await page.goto(`${url}/#/deployments`);
+    const deployment = page.getByRole('region', { name: 'Deployment of /late', includeHidden: true });
+    await deployment.getByRole('button', { name: 'Undo' }).click();
+    await page.getByRole('dialog').waitFor();
+    await writeFile(join(workspace.folder, 'ready'), '');
+    await deployment.waitFor({ state: 'detached' });
+    await findButton('Remove').click();
+    await waitForText('The deployment has ended meanwhile, so its change is live.');
+  });
+
   it('shows the versions and the Roll back dialog without an error', async () => {
     await abortTwice(/\/api\/marathon\//);
     await page.addInitScript(`new MutationObserver(() => {

@@ -36,8 +36,16 @@ export async function stopDeployment(id: string): Promise<unknown> {
       method: 'DELETE',
       path: `marathon/v2/deployments/${id}?force=true`,
       prepareCheck: async () => () => checkDeploymentEnded(id),
-    }),
+    }).catch(explainEnd('“Roll back” on an app’s page restores its earlier definition.')),
   );
+}
+
+/** Marathon only says that a deployment doesn't exist once it has ended. */
+function explainEnd(hint: string): (error: unknown) => never {
+  return (error) => {
+    if (!(error instanceof RequestError && error.status === 404)) throw error;
+    throw new RequestError(404, 'The deployment has ended meanwhile, so its change is live.', { hint });
+  };
 }
 
 /** What becomes of an app or a pod that a deployment has changed or removed. */
@@ -93,7 +101,7 @@ export async function undoDeployment({ deployment, reversals, plan }: Undo): Pro
       method: 'DELETE',
       path: `marathon/v2/deployments/${id}?${rollbackQuery}`,
       prepareCheck: () => prepareUndoCheck(id, listAffectedIds(deployment)),
-    });
+    }).catch(explainEnd('“Remove” on an app’s page removes it.'));
   const now = await readDefinitions(listAffectedIds(deployment));
   assertUnchanged(deployment, reversals, now);
   const added = listAddedIds(deployment).flatMap((each) => now.get(each) ?? []);

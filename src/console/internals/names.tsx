@@ -49,11 +49,15 @@ export function NamesView() {
     },
     [isClusterLoaded, node, mesosChanges.value],
   );
-  const matching = value?.filter((record) => keyOf(record).includes(searchText.trim().toLowerCase()));
+  const matching = value?.filter((record) => matchesSearch(record, searchText.trim()));
   return (
     <>
       <search>
-        <SearchField label="Search names and answers" value={searchText} onSearch={(search) => setQuery({ search })} />
+        <SearchField
+          label="Search names, types and answers"
+          value={searchText}
+          onSearch={(search) => setQuery({ search })}
+        />
       </search>
       <Listing
         label="Names"
@@ -69,4 +73,9 @@ export function NamesView() {
 
 function keyOf({ name, rtype, host }: NameRecord): string {
   return `${name} ${rtype} ${host}`;
+}
+
+/** The letter of the type `A` is in almost every name, so in capitals it only matches the type. */
+function matchesSearch(record: NameRecord, search: string): boolean {
+  return search === 'A' ? record.rtype === search : keyOf(record).toLowerCase().includes(search.toLowerCase());
 }

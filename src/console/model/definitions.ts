@@ -29,6 +29,14 @@ export function describeFields(fields: readonly FieldErrors[]): string {
   return fields.map(({ path, errors }) => `${path}: ${errors.join('; ')}`).join('. ');
 }
 
+/** Marathon reports a conflict of ids at a position in its tree of groups, which the definition doesn't have. */
+export function locateIdConflict(field: FieldErrors): FieldErrors {
+  const isConflict = field.errors.every((error) => /may not (?:have|share) the same id/.test(error));
+  return isConflict
+    ? { path: '/id', errors: ['belongs to a group, an app or a pod, or lies below an app or a pod'] }
+    : field;
+}
+
 function isEmpty(value: unknown): boolean {
   return value === null || value === '' || (typeof value === 'object' && Object.keys(value as object).length === 0);
 }

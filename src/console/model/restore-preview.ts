@@ -2,6 +2,8 @@
 
 import type { PodJson } from '#protocols/marathon/pods';
 import type { AppInfo } from '#protocols/marathon/types';
+import { isObject } from '#support/values/is-object';
+import { valueAt } from '#support/values/value-at';
 import { commitOf, hasSameSource, shortCommit, splitGitVersion } from '../../features/builds/code-version.ts';
 import { readInstanceCount } from '../../features/definitions/definition.ts';
 import { maskDefinitions } from '../../features/definitions/masked-values.ts';
@@ -69,9 +71,23 @@ function compareCommits(current: StoredVersion, target: StoredVersion): string {
 
 /** Formats two definitions for a comparison, which hides what the list of their differences hides. */
 export function formatForComparison(current: StoredVersion, target: StoredVersion): { before: string; after: string } {
-  const [before, after] = maskDefinitions([current, target]).map((definition) => {
+  const [maskedCurrent, maskedTarget] = maskDefinitions([current, target]);
+  const markedTarget = markHiddenChanges([current, target], [maskedCurrent, maskedTarget]) as StoredVersion;
+  const [before, after] = [maskedCurrent!, markedTarget].map((definition) => {
     const labels = Object.entries(definition.labels ?? {}).filter(([name]) => !name.startsWith(ownLabelPrefix));
     return formatDefinition({ ...definition, labels: Object.fromEntries(labels) });
   });
   return { before: before!, after: after! };
+}
+
+type Sides = readonly [before: unknown, after: unknown];
+
+/** Copies the masked `after` with a note on each text whose change the masking has hidden. */
+function markHiddenChanges(plain: Sides, masked: Sides): unknown {
+  const [before, after] = masked;
+  if (typeof after === 'string') return before === after && plain[0] !== plain[1] ? `${after} (differs)` : after;
+  const select = ([a, b]: Sides, key: string | number): Sides => [valueAt(a, [key]), valueAt(b, [key])];
+  const mark = (key: string | number) => markHiddenChanges(select(plain, key), select(masked, key));
+  if (Array.isArray(after)) return after.map((_, i) => mark(i));
+  return isObject(after) ? Object.fromEntries(Object.keys(after).map((key) => [key, mark(key)])) : after;
 }

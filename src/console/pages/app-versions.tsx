@@ -96,7 +96,8 @@ function VersionChanges({ current, target }: { current: AppInfo | PodJson; targe
 
 function VersionSummary({ version: each }: { version: AppVersion }) {
   const { version, current, commit, differences, failure } = each;
-  const changes = summarizeDifferences(differences);
+  const changes =
+    differences?.length === 0 ? 'restarted' : differences && `changed: ${summarizeDifferences(differences)}`;
   return (
     <>
       <span class="line">
@@ -112,7 +113,7 @@ function VersionSummary({ version: each }: { version: AppVersion }) {
       {commit && (
         <span class="soft small">{[`commit ${shortCommit(commit)}`, ...listCommitNotes(each)].join('; ')}</span>
       )}
-      {changes && <span class="soft small">changed: {changes}</span>}
+      {changes && <span class="soft small">{changes}</span>}
       {failure && <span class="condition bad small">failed: {failure}</span>}
     </>
   );

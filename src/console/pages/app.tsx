@@ -123,7 +123,7 @@ function Heading({ workload, rollback, isExpanded, onToggle }: HeadingProps) {
         <span class={`condition ${condition}`} title={workload.detail}>
           {condition}
         </span>
-        {deploying && (
+        {deploying && condition !== 'deploying' && (
           <a class="badge busy" href="#/deployments">
             deploying
           </a>

@@ -1,18 +1,19 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import { normalizeId, parentOf, splitPathId } from '#protocols/marathon/definition/path-id';
+import { parentOf, splitPathId, toAbsoluteId } from '#protocols/marathon/definition/path-id';
 import { suggestRoleEdit } from '#protocols/marathon/definition/role-hint';
 import { findUnknownFields } from '#protocols/marathon/definition/unknown-fields';
 import type { FieldErrors } from '#protocols/marathon/types';
 import { messageOf } from '#support/errors';
 import { findJsonSyntaxError } from '#support/text/json-syntax';
 import { isObject } from '#support/values/is-object';
+import { isGroup } from '../../features/definitions/definition.ts';
 import { drafts } from '../data/drafts.ts';
 import { RequestError } from '../data/requests.ts';
 import { createGuardedNavigate, route } from '../data/router.ts';
 import { deployments } from '../data/store.ts';
 import { UnknownOutcomeError } from '../data/submit-once.ts';
-import { describeFields } from '../model/definitions.ts';
+import { describeFields, locateIdConflict } from '../model/definitions.ts';
 import { describeLock } from '../model/deployments.ts';
 import { formatRoute, type Route } from '../model/routes.ts';
 import { toEffect } from '../model/upgrade-risk.ts';
@@ -267,6 +268,12 @@ function findDraftError(text: string, id: string | undefined, { ignoring }: Save
   if (fault) return { message: `The definition is not JSON: ${fault.what}`, fields: noErrors };
   const definition: unknown = JSON.parse(text);
   if (!isObject(definition)) return { message: 'The definition is not an object', fields: noErrors };
+  if (id === undefined && isGroup(definition))
+    return {
+      message: 'This is a group, but the form creates one app or pod',
+      hint: 'Create its members one by one, or save it in a file for `devcluster deploy`.',
+      fields: noErrors,
+    };
   // Marathon would apply the definition to the id in the request's path.
   const newId = readId(text);
   if (id !== undefined && newId !== undefined && newId !== id)
@@ -282,7 +289,7 @@ function findDraftError(text: string, id: string | undefined, { ignoring }: Save
 
 function readId(text: string): string | undefined {
   const { id } = JSON.parse(text) as { id?: unknown };
-  return id === undefined ? undefined : normalizeId(String(id));
+  return id === undefined ? undefined : toAbsoluteId(String(id));
 }
 
 /** @param text the rejected definition, which is valid JSON */
@@ -298,6 +305,6 @@ function toSaveError(error: unknown, text: string): SaveError {
   return {
     message: 'The definition isn’t valid',
     hint: suggestRoleEdit(describeFields(fields), splitPathId(parentOf(id))[0]) ?? hint,
-    fields,
+    fields: fields.map(locateIdConflict),
   };
 }

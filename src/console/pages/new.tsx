@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
 import './app.css';
-import { normalizeId } from '#protocols/marathon/definition/path-id';
+import { toAbsoluteId } from '#protocols/marathon/definition/path-id';
+import { isPod } from '../../features/definitions/definition.ts';
 import { createApp, createPod } from '../data/actions.ts';
 import { drafts } from '../data/drafts.ts';
 import { query } from '../data/router.ts';
@@ -47,9 +48,9 @@ function findFreeId(id: string): string {
 }
 
 async function create(kind: 'app' | 'pod', text: string): Promise<Route> {
-  await (kind === 'app' ? createApp : createPod)(text);
-  const { id } = JSON.parse(text) as { id: string };
-  return { page: 'app', id: normalizeId(id), tab: 'output' };
+  const definition = JSON.parse(text) as { id: string };
+  await (kind === 'pod' || isPod(definition) ? createPod : createApp)(text);
+  return { page: 'app', id: toAbsoluteId(definition.id), tab: 'output' };
 }
 
 /** The draft for an app or pod that somebody has removed meanwhile, if there is one. */

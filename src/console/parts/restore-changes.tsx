@@ -1,3 +1,4 @@
+import { sameJson } from '#support/values/same-json';
 import { formatValue } from '../../features/versions/difference-text.ts';
 import type { Difference } from '../../features/versions/differences.ts';
 import type { RestorePreview } from '../model/restore-preview.ts';
@@ -26,6 +27,7 @@ export function RestoreChanges({ preview: { differences, stopsAllInstances, note
 }
 
 function ChangedValue({ difference: { kind, before, after } }: { difference: Difference }) {
+  if (kind === 'changed' && sameJson(before, after)) return <>differs, and is hidden</>;
   return (
     <>
       {kind === 'added' ? (

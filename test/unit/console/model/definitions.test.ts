@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest';
 import { completeDefinition } from '../../../../src/console/editor/completion.ts';
 import { findFieldRange } from '../../../../src/console/editor/json-paths.ts';
 import { lintDefinition } from '../../../../src/console/editor/lint.ts';
-import { formatDefinition } from '../../../../src/console/model/definitions.ts';
+import { formatDefinition, locateIdConflict } from '../../../../src/console/model/definitions.ts';
 
 const stateOf = (doc: string) => EditorState.create({ doc, extensions: [json()] });
 
@@ -79,4 +79,12 @@ describe('the editor offers', () => {
   it('nothing where users choose the names', () => {
     expect(offers('{"env": {"|"}}')).toBeUndefined();
   });
+});
+
+it.each([
+  ['/groups(1)', 'Groups and Applications may not have the same identifier.', '/id'],
+  ['/', 'Applications and Pods may not share the same id', '/id'],
+  ['/', 'Dependency graph has cyclic dependencies.', '/'],
+])('shows the error at %s, %j, at %s', (path, error, expected) => {
+  expect(locateIdConflict({ path, errors: [error] }).path).toBe(expected);
 });

@@ -39,3 +39,12 @@ it('advises no checkout for an uncommitted edit of the same commit', () => {
   const { notes } = previewRestore(version({ labels: edited }), version({ labels: fromFolder('a') }));
   expect(notes[1]).toMatch(/^Stash your changes/);
 });
+
+it('marks a hidden password as changed only if it differs', () => {
+  const define = (password: string) => version({ env: { DB_PASSWORD: password, API_TOKEN: 'same' } });
+  const { before, after } = formatForComparison(define('hunter'), define('swordfish'));
+  expect([before, after].map((text) => JSON.parse(text).env)).toEqual([
+    { DB_PASSWORD: '(removed)', API_TOKEN: '(removed)' },
+    { DB_PASSWORD: '(removed) (differs)', API_TOKEN: '(removed)' },
+  ]);
+});
