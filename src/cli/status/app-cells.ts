@@ -1,5 +1,6 @@
 // Formats the values that both `apps` and `status APP` show.
 
+import { cutLine } from '#support/text/cut-line';
 import { sanitizeForTerminal } from '#support/text/terminal-text';
 import type { Restarts } from '../../features/activity/restarts.ts';
 import { describeAge } from '../../features/activity/text.ts';
@@ -29,9 +30,8 @@ export function formatRestarts(restarts: Restarts | undefined, style: Style): [c
   if (!restarts) return ['–'];
   const { count, partial, last } = restarts;
   const cause = sanitizeForTerminal(last.cause, false).replaceAll('\n', ' ');
-  const short = cause.length > causeLength ? `${cause.slice(0, causeLength - 1)}…` : cause;
   const age = describeAge(Date.now() - Date.parse(last.at));
-  return [style.yellow(`${partial ? 'at least ' : ''}${count}`), `${short}, ${age} ago`];
+  return [style.yellow(`${partial ? 'at least ' : ''}${count}`), `${cutLine(cause, causeLength)}, ${age} ago`];
 }
 
 export function formatTaskState({ state }: ListedTask): string {

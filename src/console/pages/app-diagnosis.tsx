@@ -1,5 +1,6 @@
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { AppInfo, QueueItem } from '#protocols/marathon/types';
+import { cutLine } from '#support/text/cut-line';
 import { condenseStackTrace } from '#support/text/stack-trace';
 import { restartsOf } from '../../features/activity/restarts.ts';
 import { resetLaunchDelay } from '../data/actions.ts';
@@ -37,7 +38,7 @@ function Panel({ id, isEditing, rollback, diagnosis }: DiagnosisProps & { diagno
   const box = useRef<HTMLElement>(null);
   useKeptHeight(box);
   const app = apps.value.get(id);
-  const lines = diagnosis.kind === 'ended' ? condenseStackTrace(diagnosis.lines) : [];
+  const lines = diagnosis.kind === 'ended' ? condenseStackTrace(diagnosis.lines).map((line) => cutLine(line)) : [];
   return (
     <section ref={box} class={`why ${toneOf(diagnosis)}`} aria-label="Why it doesn’t run as it should">
       <p>

@@ -1,5 +1,6 @@
 import { DevclusterError } from '#support/errors';
 import type { Variables } from '#support/processes/variables';
+import { cutLine } from '#support/text/cut-line';
 import { openImageRecord } from './image-record.ts';
 import type { BuiltImage } from './images.ts';
 import { tagImage } from './internal/build-image.ts';
@@ -24,7 +25,7 @@ export async function pushImage(name: string, options: ProgramOptions): Promise<
   throw new DevclusterError(
     'missing',
     'IMAGE_PUSH_FAILED',
-    [`Pushing ${name} failed:`, ...lines.slice(-5)].join('\n'),
+    [`Pushing ${name} failed:`, ...lines.slice(-5).map((line) => cutLine(line))].join('\n'),
     {
       hint: 'Name a registry that you may push to with --image, and log in with `docker login`.',
     },

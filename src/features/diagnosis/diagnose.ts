@@ -73,33 +73,35 @@ export async function diagnoseApps(
   let nodes: Promise<readonly NodeCapacity[]> | undefined;
   const readNodes = () =>
     (nodes ??= gather(evidence, "the nodes' resources", evidence.mesos.capacities).then((found) => found ?? []));
+  const mask = createMasker(workloads, evidence);
   const diagnoses = await Promise.all(
     workloads.map(async (workload) => {
       const found = findCause(workload, responses.queue);
       const isRefuted =
         found?.kind === 'unplaced' && !found.away && isShortageRefuted(workload, found.reasons, await readNodes());
       const cause = isRefuted ? findCause(workload, responses.queue.map(withoutDeclinedOffers)) : found;
-      return cause && toDiagnosis(workload, await withEvidence(cause, workload, evidence, readNodes), endOf);
+      if (!cause) return undefined;
+      const full = await withEvidence(cause, workload, evidence, readNodes);
+      return toDiagnosis(workload, full, await mask(full, workload.id), endOf);
     }),
   );
   const findNode = await evidence.local?.createNodeFinder();
   const all = workloads.flatMap(
     (item, i) => (findNode && diagnoseLostNode(item, diagnoses[i], findNode)) ?? diagnoses[i] ?? [],
   );
-  // A task's last lines may have a secret, or a value from the user's shell.
-  const secrets = (all.length > 0 && (await evidence.secrets?.())) || [];
-  const definitions = workloads.map(definitionOf);
-  const masked = all.map((each) =>
-    maskMessages(
-      each,
-      listQuotedSecrets(
-        listQuotedTexts(each),
-        definitions.find(({ id }) => id === each.app),
-        secrets,
-      ),
-    ),
-  );
+  const masked = await Promise.all(all.map((each) => mask(each, each.app)));
   return withBlockedLookups(masked, workloads, evidence);
+}
+
+/** Returns a function that masks a cause or a diagnosis. A task's lines may have a secret, or a value from the user's shell. */
+function createMasker(workloads: readonly Workload[], evidence: Evidence) {
+  let secrets: Promise<readonly string[]> | undefined;
+  return async <T extends Cause>(cause: T, app: string): Promise<T> => {
+    secrets ??= evidence.secrets?.();
+    const workload = workloads.find(({ id }) => id === app);
+    const definition = workload && definitionOf(workload);
+    return maskMessages(cause, listQuotedSecrets(listQuotedTexts(cause), definition, (await secrets) ?? []));
+  };
 }
 
 function withoutDeclinedOffers(item: MarathonResponses['queue'][number]): MarathonResponses['queue'][number] {
@@ -240,7 +242,8 @@ function absentIn({ names, partitioned = [] }: AbsentNodes) {
 
 const demandOf = (workload: Workload): Demand => (isPodStatus(workload) ? demandOfPod(workload) : workload);
 
-function toDiagnosis(workload: Workload, cause: Cause, endOf: FindPastEnd | undefined): Diagnosis {
+/** @param masked the cause without its secrets, which the sentence quotes in part */
+function toDiagnosis(workload: Workload, cause: Cause, masked: Cause, endOf: FindPastEnd | undefined): Diagnosis {
   const strategy = isPodStatus(workload) ? workload.spec.scheduling?.unreachableStrategy : workload.unreachableStrategy;
   // An instance without data moves to another node by itself, unless its strategy forbids that.
   if (cause.kind === 'unplaced' && cause.away?.holds === 'task' && strategy !== 'disabled') {
@@ -249,7 +252,7 @@ function toDiagnosis(workload: Workload, cause: Cause, endOf: FindPastEnd | unde
     const hopeless = delaySeconds > 0 && isHopeless(workload, cause, endOf);
     return { app: workload.id, ...cause, sentence: describeRescheduling(cause.away, delaySeconds), hopeless };
   }
-  const sentence = describeCause(demandOf(workload), cause);
+  const sentence = describeCause(demandOf(workload), masked);
   const diagnosis = { app: workload.id, ...cause, sentence, hopeless: isHopeless(workload, cause, endOf) };
   return cause.kind === 'ended' && isCleanExit(cause.reason) ? { ...diagnosis, isExpected: true } : diagnosis;
 }

@@ -1,5 +1,6 @@
 // An observation is what a rule has found about a task. Incidents and failed jobs quote a task in the same words.
 
+import { cutLine } from '#support/text/cut-line';
 import type { ErrorSummary } from '#support/text/stack-trace';
 import { sanitizeForTerminal } from '#support/text/terminal-text';
 
@@ -15,17 +16,13 @@ export interface Observation {
   conditionalRemedy?: string | undefined;
 }
 
-const maxQuoteLength = 240;
-
 /** Puts a program's or a user's text into backticks, as one line without control characters. */
 export function quote(text: string): string {
-  const line = [
-    ...sanitizeForTerminal(text, false)
-      .replace(/[\s\p{Bidi_Control}]+/gu, ' ')
-      .replaceAll('`', "'")
-      .trim(),
-  ];
-  return `\`${line.slice(0, maxQuoteLength).join('')}${line.length > maxQuoteLength ? '…' : ''}\``;
+  const line = sanitizeForTerminal(text, false)
+    .replace(/[\s\p{Bidi_Control}]+/gu, ' ')
+    .replaceAll('`', "'")
+    .trim();
+  return `\`${cutLine(line)}\``;
 }
 
 /** Returns a sentence each for an error and its root cause, unless the user sees that text already. */

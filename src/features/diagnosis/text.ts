@@ -1,6 +1,7 @@
 import { listFixedHostPorts } from '#protocols/marathon/fixed-ports';
 import type { AppInfo, DeclinedOfferStep } from '#protocols/marathon/types';
 import { adaptCommands } from '#support/command-lines';
+import { cutLine } from '#support/text/cut-line';
 import { dropOutdatedLines, summarizeEnd } from '#support/text/error-line';
 import type { ErrorSummary } from '#support/text/stack-trace';
 import { type BlockedName, describeBlockedLookup } from './blocked.ts';
@@ -10,7 +11,7 @@ import { describeCheckFailure } from './check-failure.ts';
 import type { Observation } from './observation.ts';
 import { describeSuspicion } from './task-end.ts';
 
-/** Formats a cause as the text that follows the app's id and a colon. */
+/** Formats a cause as the text that follows the app's id and a colon. It cuts quotes, so mask the cause first. */
 export function describeCause(app: Demand, cause: Cause): string {
   switch (cause.kind) {
     case 'ended':
@@ -138,7 +139,7 @@ function describeEnding(cause: EndedCause): string {
     ...(nextTrySeconds >= minNamedDelaySeconds ? [`next try in ${nextTrySeconds} s`] : []),
   ];
   const quoted = selectQuotedError(cause)?.error;
-  return `${end}${describeSuspicion(cause)}${counts.length > 0 ? ` (${counts.join(', ')})` : ''}${quoted === undefined ? '' : `: \`${quoted}\``}`;
+  return `${cutLine(end)}${describeSuspicion(cause)}${counts.length > 0 ? ` (${counts.join(', ')})` : ''}${quoted === undefined ? '' : `: \`${cutLine(quoted)}\``}`;
 }
 
 /** Returns the lines that belong to a task's end. */

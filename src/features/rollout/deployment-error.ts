@@ -1,5 +1,7 @@
 // The error of a deployment that failed or timed out, with its diagnoses and its hint.
+
 import { DevclusterError } from '#support/errors';
+import { cutLine } from '#support/text/cut-line';
 import { summarizeEnd } from '#support/text/error-line';
 import { condenseStackTrace } from '#support/text/stack-trace';
 import { chooseWording, nameStatusCommand } from '#support/wording';
@@ -72,7 +74,7 @@ function formatDiagnosis(diagnosis: Diagnosis, omitsOutput: boolean): string {
   // The sentence quotes the decisive line already.
   const quoted = lines[summarizeEnd(lines)?.index ?? -1];
   const output = condenseStackTrace(lines).flatMap((line, i, all) => {
-    if (line !== quoted) return line;
+    if (line !== quoted) return cutLine(line);
     return i < all.length - 1 && all[i + 1] !== quoted ? '…' : [];
   });
   return [`${app}: ${sentence}`, ...output, ...listObservationTexts(observations)].join('\n  ');

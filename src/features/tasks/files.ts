@@ -88,8 +88,13 @@ export async function lastCheckFailure(read: ReadFile): Promise<string | undefin
     ?.split(checkFailurePrefix)[1];
 }
 
+/** Returns only whole lines, since the rest of a secret at the start of one wouldn't be masked. */
 async function readEnd(read: ReadFile, file: string): Promise<string[]> {
   const { offset: size } = await read(file, -1);
-  const { data } = await read(file, Math.max(0, size - maxReadBytes));
-  return data.split('\n').map(hideUriCredentials);
+  const start = Math.max(0, size - maxReadBytes);
+  const { data } = await read(file, start);
+  return data
+    .split('\n')
+    .slice(start > 0 ? 1 : 0)
+    .map(hideUriCredentials);
 }

@@ -1,8 +1,9 @@
 // Keeps secrets out of texts and JSON documents, in time that is linear in their size plus that of the secrets. Mask a
-// text before you cut or store it, since a part of a secret isn't recognised. Never mask what is sent to Marathon.
+// text before you cut or store it, since most parts of a secret aren't recognised. Never mask what is sent to Marathon.
 import { sanitizeForTerminal } from '../text/terminal-text.ts';
 import { isObject } from '../values/is-object.ts';
 import { findCommandSecrets, splitCommandLines } from './command-secrets.ts';
+import { createCutValueFinder } from './cut-values.ts';
 import { findPatternSecrets, isSecretName } from './patterns.ts';
 import { createEncodingFinder } from './percent-encoding.ts';
 import { mergeSpans, replaceSpans, type Span } from './spans.ts';
@@ -129,8 +130,12 @@ function createSecretFinder(values: readonly string[]): ValueFinder {
   const spellings = [...new Set(values.flatMap((value) => [value, value.trim(), ...listLongLines(value)]))]
     .filter(({ length }) => length >= minPartLength)
     .flatMap((value) => [...new Set([value, JSON.stringify(value).slice(1, -1), hideUriCredentials(value)])]);
-  const [findPlain, findEncoded] = [createValueFinder(spellings), createEncodingFinder(spellings)];
-  return (text) => dropOwnWords(text, mergeSpans([...findPlain(text), ...findEncoded(text)]));
+  const finders = [
+    createValueFinder(spellings),
+    createEncodingFinder(spellings),
+    createCutValueFinder(spellings, minPartLength),
+  ];
+  return (text) => dropOwnWords(text, mergeSpans(finders.flatMap((find) => find(text))));
 }
 
 /** @param spans sorted, and without overlaps */

@@ -1,5 +1,6 @@
 // Chooses the line that states why a program, a request or a build has failed.
 
+import { cutLine } from './cut-line.ts';
 import { isMessage, readAccessStatus } from './output-lines.ts';
 import { continuesBelow, type ErrorSummary, isLoggedError, readHeading, summarizeError } from './stack-trace.ts';
 
@@ -85,7 +86,7 @@ const buildErrors = [
 ];
 /** An error's first line is often only a heading. */
 const firstErrorLines = 3;
-const maxErrorLineLength = 1000;
+const searchedLength = 1000;
 const buildKitPrefix = /^#\d+ [\d.]+ /;
 // biome-ignore lint/suspicious/noControlCharactersInRegex: Maven prints colours even into a pipe.
 const colour = /\x1b\[[\d;]*m/g;
@@ -93,12 +94,11 @@ const colour = /\x1b\[[\d;]*m/g;
 /** Quotes a build's first error, unless its `last` lines have it, and then those. */
 export function quoteBuildLog(lines: readonly string[], last: readonly string[]): string {
   const start = lines.findIndex((line) => {
-    const text = line.slice(0, maxErrorLineLength).replace(colour, '').replace(buildKitPrefix, '').trim();
+    const text = line.slice(0, searchedLength).replace(colour, '').replace(buildKitPrefix, '').trim();
     return buildErrors.some((pattern) => pattern.test(text));
   });
   const first = start < 0 || last.includes(lines[start]!) ? [] : lines.slice(start, start + firstErrorLines);
   const quote = (heading: string, part: readonly string[]) =>
-    part.length > 0 ? [[heading, ...part].join('\n  ')] : [];
-  const shortened = first.map((line) => line.replace(colour, '').slice(0, maxErrorLineLength));
-  return [...quote('Its first error:', shortened), ...quote('Its last lines:', last)].join('\n');
+    part.length > 0 ? [[heading, ...part.map((line) => cutLine(line.replace(colour, '')))].join('\n  ')] : [];
+  return [...quote('Its first error:', first), ...quote('Its last lines:', last)].join('\n');
 }

@@ -11,6 +11,7 @@ import { sourceLabels } from '#protocols/marathon/source-labels';
 import type { PathId } from '#protocols/marathon/types';
 import { hasEndedWithNode } from '#protocols/mesos/executor-end';
 import { maskSecrets } from '#support/secrets/mask';
+import { cutLine } from '#support/text/cut-line';
 import type { GroupChange } from '../core/changes.ts';
 import { healthOf } from '../core/health.ts';
 import { runSpecOf } from '../core/specs.ts';
@@ -268,7 +269,7 @@ function describeTask(instance: Instance, spec: RunSpec, message: string) {
   return {
     app: spec.id,
     version: spec.versionInfo.lastConfigChangeAt,
-    message: (isPlain ? message : maskSecrets(message, { context: spec.env })).slice(0, maxMessageLength),
+    message: cutLine(isPlain ? message : maskSecrets(message, { context: spec.env }), maxMessageLength),
     taskId: launchIdOf(instance) ?? instance.id,
     ...(placement && { agentId: placement.agentId, node: nodeNameOf(placement.attributes, placement.host) }),
   };

@@ -4,6 +4,7 @@ import { createTimeoutSignal } from '#support/async/timeout-signal';
 import { DevclusterError, messageOf } from '#support/errors';
 import { maskSecrets } from '#support/secrets/mask';
 import type { StepHandle } from '#support/steps/run-steps';
+import { cutLine } from '#support/text/cut-line';
 import { tailWithErrorLine } from '#support/text/error-line';
 import { sanitizeForTerminal } from '#support/text/terminal-text';
 import { maxTimerMs } from '#support/time/timer-limit';
@@ -34,7 +35,6 @@ const keptCharacters = 64_000;
 const quotedLines = 15;
 /** The lines in an error's details only begin with an earlier error if that is among this many last ones. */
 const searchedLines = 40;
-const maxLineLength = 500;
 
 /**
  * @returns the last line of its output
@@ -107,5 +107,5 @@ async function maskOutput(
   return maskSecrets(sanitizeForTerminal(output, false), { known: secrets, context: app.env })
     .split('\n')
     .filter((line) => line.trim() !== '')
-    .map((line) => line.slice(0, maxLineLength));
+    .map((line) => cutLine(line));
 }

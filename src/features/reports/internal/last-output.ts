@@ -1,3 +1,4 @@
+import { cutLine } from '#support/text/cut-line';
 import { tailWithErrorLine } from '#support/text/error-line';
 import { uniqueBy } from '#support/values/group-by';
 import { selectOwnLines } from '../../tasks/files.ts';
@@ -62,9 +63,8 @@ function shareLines(sections: readonly Section[]): number[] {
 }
 
 function sectionLines({ app, stream, lines }: Section, count: number): string[] {
-  const truncate = (line: string) => (line.length > maxLineLength ? `${line.slice(0, maxLineLength)}…` : line);
   const selected = tailWithErrorLine(lines, count);
   const truncationNote = `, ${selected.length > count ? 'an error and the ' : ''}last ${count} lines`;
   const head = `${stream} of ${app}${count < lines.length ? truncationNote : ''}:`;
-  return [head, ...selected.map((line) => `  ${truncate(line)}`)];
+  return [head, ...selected.map((line) => `  ${cutLine(line, maxLineLength)}`)];
 }

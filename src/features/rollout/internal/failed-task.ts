@@ -1,4 +1,5 @@
 import type { MarathonEvent } from '#protocols/marathon/types';
+import { cutLine } from '#support/text/cut-line';
 
 /** A task that failed or was lost, rather than being stopped on request. */
 export interface FailedTask {
@@ -16,5 +17,5 @@ const failures = new Set(['TASK_FAILED', 'TASK_ERROR', 'TASK_LOST', 'TASK_DROPPE
 export function failedTaskIn(event: MarathonEvent): FailedTask | undefined {
   if (event.eventType !== 'status_update_event' || !failures.has(event.taskStatus)) return undefined;
   const { taskId, appId, host, taskStatus, message } = event;
-  return { taskId, appId, what: `${appId} on ${host}: ${taskStatus}${message ? `, ${message}` : ''}` };
+  return { taskId, appId, what: `${appId} on ${host}: ${taskStatus}${message ? `, ${cutLine(message)}` : ''}` };
 }

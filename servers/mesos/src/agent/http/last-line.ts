@@ -1,5 +1,6 @@
 import { lastLinePath } from '#protocols/marathon/activity';
 import type { Route } from '#support/http/server';
+import { cutLine } from '#support/text/cut-line';
 import { dropOutdatedLines, summarizeEnd } from '#support/text/error-line';
 import type { Agent } from '../agent.ts';
 import { readFailureOutput } from '../inspection/failure-output.ts';
@@ -35,7 +36,7 @@ async function findLastLine(inspector: Inspector, taskId: string): Promise<strin
   );
   // The error of a JSON logger has been unescaped, which may have revealed a secret.
   const error = summarizeEnd(lines)?.error;
-  return error && (await redactForTask(inspector.agent, inspected.task, error)).slice(0, maxLineLength);
+  return error && cutLine(await redactForTask(inspector.agent, inspected.task, error), maxLineLength);
 }
 
 async function readUntimedLines({ agent, files }: Inspector, inspected: InspectedTask): Promise<readonly string[]> {

@@ -4,6 +4,7 @@
 
 import { noteMarkers } from '#protocols/devcluster/markers';
 import { checkFailurePrefix } from '#protocols/mesos/files';
+import { cutLine } from '#support/text/cut-line';
 import { summarizeEnd } from '#support/text/error-line';
 import { appendToSandboxStderr } from '../sandbox/folders.ts';
 import type { TaskProbeResult } from './probe.ts';
@@ -17,7 +18,7 @@ export function describeProbeFailure(result: TaskProbeResult): string | undefine
       if (result.exitCode === 0) return undefined;
       const lines = result.output.split(/[\r\n]/).filter((each) => each.trim() !== '');
       const line = summarizeEnd(lines)?.error ?? lines.at(-1);
-      return `${noteMarkers.checkExit} ${result.exitCode}${line ? `: ${line.slice(0, maxLineLength)}` : ''}`;
+      return `${noteMarkers.checkExit} ${result.exitCode}${line ? `: ${cutLine(line, maxLineLength)}` : ''}`;
     }
     case 'http':
       return result.statusCode >= 200 && result.statusCode < 400
