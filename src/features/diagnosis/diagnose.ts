@@ -4,7 +4,9 @@
 import { listFixedHostPorts } from '#protocols/marathon/fixed-ports';
 import type { AppInfo } from '#protocols/marathon/types';
 import { definitionOf, isPodStatus, listInstances, type Workload } from '#protocols/marathon/workload';
+import { findStartRefusal } from '#protocols/mesos/start-refusal';
 import { maskMessages } from '#support/secrets/message-fields';
+import { hideUriCredentials } from '#support/secrets/uri-credentials';
 import { type BlockedName, describeBlockedLookup, selectBlockedLookups } from './blocked.ts';
 import {
   type Demand,
@@ -152,7 +154,10 @@ async function withEvidence(
   switch (cause.kind) {
     case 'ended': {
       const program = describeTask(workload, cause.taskId)?.args[0];
-      return { ...cause, ...(await fetchEndOutput(cause.taskId, program, evidence)) };
+      const output = await fetchEndOutput(cause.taskId, program, evidence);
+      const refusal = findStartRefusal(readEndMessage(workload, cause.taskId), output.lines);
+      // A container that Docker has refused has written nothing, so Docker's error takes the place of its last words.
+      return { ...cause, ...output, ...(refusal && { finalLines: [hideUriCredentials(refusal)] }) };
     }
     case 'starting':
       return addAwaitedDetails(cause, evidence);
@@ -169,6 +174,12 @@ async function withEvidence(
     default:
       return cause;
   }
+}
+
+/** Returns the status message of an app's failed task. A pod's `end` has the whole message of a refused start already. */
+function readEndMessage(workload: Workload, taskId: string): string {
+  const failure = isPodStatus(workload) ? undefined : workload.lastTaskFailure;
+  return failure?.taskId === taskId ? failure.message : '';
 }
 
 const awaitsOffer = (cause: Cause): boolean =>

@@ -1,4 +1,5 @@
 import { lastLinePath } from '#protocols/marathon/activity';
+import { findStartRefusal } from '#protocols/mesos/start-refusal';
 import type { Route } from '#support/http/server';
 import { cutLine } from '#support/text/cut-line';
 import { dropOutdatedLines, summarizeEnd } from '#support/text/error-line';
@@ -35,7 +36,7 @@ async function findLastLine(inspector: Inspector, taskId: string): Promise<strin
     observeTask(inspector, inspected),
   );
   // The error of a JSON logger has been unescaped, which may have revealed a secret.
-  const error = summarizeEnd(lines)?.error;
+  const error = findStartRefusal(inspected.task.statuses.at(-1)?.message ?? '') ?? summarizeEnd(lines)?.error;
   return error && cutLine(await redactForTask(inspector.agent, inspected.task, error), maxLineLength);
 }
 
