@@ -22,7 +22,7 @@ export async function readPlanOptions(
   selection?: PlanOptions['selection'],
 ): Promise<PlanOptions> {
   const { image, plainSecrets, rollback, force = false } = context.options;
-  const listPaths = selection ? listProjectDefinitions : listDefinitionsForCluster;
+  const listPaths = selection ? listProjectDefinitions : listDefinitions;
   return {
     paths: cluster ? await listPaths(context) : definitionPaths(context, name),
     selection,
@@ -51,7 +51,9 @@ function chooseBuildPolicy({ options }: Context<'deploy'>): PlanOptions['image']
  * Without arguments, the `apps` of devcluster.yml are deployed, as by `up`. The current folder's marathon.json is deployed
  * if there are none, or if devcluster.yml lies elsewhere, since a user who has changed to an app's folder means that app.
  */
-async function listDefinitionsForCluster(context: Context<'deploy'>): Promise<PlanOptions['paths']> {
+export async function listDefinitions(
+  context: CommandContext<object, { file: string[] }>,
+): Promise<PlanOptions['paths']> {
   if (context.arguments.file.length > 0) return context.arguments.file;
   const sources = configSources(context);
   const hasOwnDefinition = projectNames.some((name) => existsSync(join(context.cwd, name)));
@@ -66,7 +68,7 @@ async function listDefinitionsForCluster(context: Context<'deploy'>): Promise<Pl
 }
 
 /** The files and folders that a command names; by default, the definition of the project in the current folder. */
-export function definitionPaths(context: CommandContext<object, { file: string[] }>, target?: string): string[] {
+function definitionPaths(context: CommandContext<object, { file: string[] }>, target?: string): string[] {
   const paths = context.arguments.file;
   if (paths.length > 0) return paths;
   for (const name of projectNames) if (existsSync(join(context.cwd, name))) return [name];
@@ -74,7 +76,7 @@ export function definitionPaths(context: CommandContext<object, { file: string[]
     hint: target
       ? `This command goes to the target ${target}, which never gets the \`apps\` of devcluster.yml. For your own cluster, pass --target local. For the target, name a file or a folder.`
       : adaptCommands(
-          'Write one, or name a file or a folder, as in `devcluster deploy marathon/`. For your own cluster, you can also list them under `apps` in devcluster.yml.',
+          'Write one, or name a file or a folder, as in `devcluster deploy marathon/`. You can also list them under `apps` in devcluster.yml.',
         ),
   });
 }

@@ -18,7 +18,7 @@ import { loadDefinitions } from '../../features/loading/load.ts';
 import { readConfiguration } from '../cluster/configuration.ts';
 import type { Context } from '../commands.ts';
 import { openDestination } from '../deploying/destination.ts';
-import { definitionPaths } from '../deploying/plan-options.ts';
+import { listDefinitions } from '../deploying/plan-options.ts';
 import { writeNewFile } from '../terminal/output.ts';
 
 /** `generate kubernetes [FILE|FOLDER…]`: converts apps to manifests, and warns of what behaves differently there. */
@@ -54,9 +54,10 @@ export async function generateKubernetes(context: Context<'generate'>): Promise<
 }
 
 async function loadDefinitionFiles(context: Context<'generate'>): Promise<RenderedDefinitions[]> {
-  const { config } = await readConfiguration(context);
+  const { config, file } = await readConfiguration(context);
   const { definitions } = await loadDefinitions(context, {
-    paths: definitionPaths(context),
+    paths: await listDefinitions(context),
+    commandSettings: { file, timeouts: config.timeouts },
     cluster: configuredValues(config),
     ignoredVariables: config.variables,
     containers: true,

@@ -17,11 +17,15 @@ import { identifyByPath, patchDocument } from '../definitions/patches.ts';
 import { findDeclaredPlaceholders, shellVariableOf, type TemplateVariables } from '../definitions/variables.ts';
 import { attemptFile, type FailureIsolation, mapFiles } from './failure-isolation.ts';
 
+type CommandSettings = Pick<LocalSettings, 'file' | 'timeouts'>;
+
 export interface ReadOptions {
   /** Files, folders, and commands that print definitions. */
   paths: readonly (string | AppsCommand)[];
   /** The settings that only apply to the user's own cluster. */
   local?: LocalSettings | undefined;
+  /** Without `local`, where and for how long the commands of `paths` run. */
+  commandSettings?: CommandSettings | undefined;
   /** For a target, the variables that the definitions must not use. */
   forbiddenVariables?: TemplateVariables['declared'] | undefined;
   /** For manifests, the variables whose placeholders stay as they are, with a warning. */
@@ -41,13 +45,13 @@ const fillInHint = "Fill in the target's values with your deployment script, and
 
 /** @throws DevclusterError usage with the location of the error; deployment if a command fails */
 export async function readDefinitions(context: OperationContext, options: ReadOptions): Promise<DefinitionFile[]> {
-  const { local, isStrict, isolation } = options;
+  const { local, commandSettings = local, isStrict, isolation } = options;
   const files: DefinitionFile[] = [];
   const firstPath = options.paths.find((path) => typeof path === 'string');
   if (firstPath) warnOfOtherCheckout(context, context.scope, 'The definitions are read from', firstPath);
   // Commands run one after the other, as in a script.
   for (const path of options.paths) {
-    const name = typeof path === 'string' ? path : nameCommandOutput(context, path, local);
+    const name = typeof path === 'string' ? path : nameCommandOutput(context, path, commandSettings);
     files.push(...((await attemptFile(isolation, name, () => readPath(context, path, options))) ?? []));
   }
   return mapFiles(isolation, files, (file) => {
@@ -96,23 +100,23 @@ async function parseWithVariables(
 async function readCommandOutput(
   context: OperationContext,
   { command }: AppsCommand,
-  { local, runCommand = runRepositoryCommand }: ReadOptions,
+  { local, commandSettings = local, runCommand = runRepositoryCommand }: ReadOptions,
 ): Promise<DefinitionText> {
-  const folder = folderOf(context, local);
-  warnOfOtherCheckout(context, local, 'The command of `apps` runs from');
-  const timeoutSeconds = local?.timeouts?.command;
+  const folder = folderOf(context, commandSettings);
+  warnOfOtherCheckout(context, commandSettings, 'The command of `apps` runs from');
+  const timeoutSeconds = commandSettings?.timeouts?.command;
   const output = await runCommand(context, { command, folder, timeoutSeconds, printsDefinitions: true });
-  return toDefinitionText(nameCommandOutput(context, { command }, local), decodeText(output));
+  return toDefinitionText(nameCommandOutput(context, { command }, commandSettings), decodeText(output));
 }
 
 /** The name is a path in the command's folder, which makes that folder `{{folder}}`. */
 export function nameCommandOutput(
   context: OperationContext,
   { command }: AppsCommand,
-  local: LocalSettings | undefined,
+  settings: CommandSettings | undefined,
 ): string {
   const program = basename(command.trim().split(/\s/)[0]!);
-  return relative(context.cwd, join(folderOf(context, local), `${commandOutputPrefix}${program}`));
+  return relative(context.cwd, join(folderOf(context, settings), `${commandOutputPrefix}${program}`));
 }
 
 /** Describes the first use of each variable in each text. */

@@ -1,4 +1,5 @@
 // What commands print, and their exit codes, while there is no cluster.
+import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { exitCodes } from '#support/errors';
@@ -92,6 +93,20 @@ describe('`up`', () => {
     });
     expect(JSON.parse((await runCommand(project, ['list', '--json'])).stdout)).toEqual([]);
   });
+});
+
+it("`generate kubernetes` converts the project's `apps` from any of its folders, without patches", async () => {
+  const define = (id: string) => JSON.stringify({ id, container: { docker: { image: `${id}:1` } } });
+  const project = await createProject({
+    'devcluster.yml': `apps: [web.json, { command: cat api.txt }]
+patches: [{ app: /web, set: { container.docker.image: patched } }]`,
+    'web.json': define('web'),
+    'api.txt': define('api'),
+  });
+  const cwd = join(project.cwd, 'docs');
+  await mkdir(cwd);
+  const { stdout } = await runCommand({ ...project, cwd }, ['generate', 'kubernetes']);
+  expect(stdout.match(/(?<=image: )\S+/g)?.sort()).toEqual(['api:1', 'web:1']);
 });
 
 describe('`generate kubernetes` says that `variables` are only for the own cluster', () => {
