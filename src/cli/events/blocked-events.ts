@@ -1,6 +1,6 @@
 import { sleep } from '#support/async/retry';
 import { sanitizeForTerminal } from '#support/text/terminal-text';
-import { describeBlockedLookup } from '../../features/diagnosis/blocked.ts';
+import { describeBlockedLookups } from '../../features/diagnosis/blocked.ts';
 import { fetchBlockedLookups } from '../../features/diagnosis/fetch-blocked-lookups.ts';
 import type { ClusterPlan } from '../../topology/types.ts';
 import type { Context } from '../commands.ts';
@@ -27,7 +27,7 @@ export async function printBlockedLookups(
       const at = Date.parse(firstAt) < since ? lastAt : firstAt;
       const header =
         options.since === undefined ? { eventType: 'blocked_event', timestamp: at } : { type: 'blocked', at };
-      const text = sanitizeForTerminal(describeBlockedLookup({ name, pattern }), false).replaceAll('\n', ' ');
+      const text = sanitizeForTerminal(describeBlockedLookups([{ name, pattern }]), false).replaceAll('\n', ' ');
       output.event({ ...header, name, pattern }, `${style.dim(at.slice(11, 19))} ${style.cyan('blocked')} ${text}`);
     }
     if (until) await sleep(pauseMs, until).catch(() => {});

@@ -19,7 +19,7 @@ import {
 import { findingToJson, formatFindings, omitRefusedAddresses } from '../../features/preflight/findings.ts';
 import type { Finding } from '../../features/preflight/types.ts';
 import type { CommandContext } from '../table/spec.ts';
-import { formatOpenFindings, withOpenItems } from './open-items.ts';
+import { withOpenItems } from './open-items.ts';
 import { printSearchReport } from './search-report.ts';
 
 type InitContext = CommandContext<{
@@ -100,7 +100,7 @@ function printFindings({ progress }: InitContext, proposal: InitProposal, fileNa
     progress.note(
       `Apps won't reach these outside hosts until you replace them or list them in \`network.allowed\`: ${[...refusedHosts].join(', ')}`,
     );
-  for (const paragraph of formatOpenFindings(omitViolations(unsolved))) progress.warn(paragraph);
+  for (const paragraph of formatFindings(omitViolations(unsolved))) progress.warn(paragraph);
   warnOfViolations(progress, proposal, fileName);
   if (unsolved.some(({ isExample }) => isExample))
     progress.note(`${fileName} has commented examples for the items below. Uncomment and complete them.`);

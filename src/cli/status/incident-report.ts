@@ -1,5 +1,6 @@
 // Formats what `apps` says below its table and diagnoses: the recent incidents, and the inspections that didn't finish.
 
+import { withoutRepeatedAdvice } from '../../features/diagnosis/repeated-advice.ts';
 import { adaptCommands } from '#support/command-lines';
 import type { Diagnosis } from '../../features/diagnosis/diagnose.ts';
 import { isProblem, isRefusalInDiagnosis } from '../../features/incidents/state.ts';
@@ -25,7 +26,8 @@ export function formatIncidentReport(
   const incidents = [...apps, { document: {}, incidents: others }].flatMap(selectShownIncidents);
   const diagnoses = apps.flatMap(({ document }) => document.trouble ?? []);
   const unfinished = [...diagnoses, ...incidents].filter(({ isInspectionIncomplete }) => isInspectionIncomplete);
-  return [formatIncidents(incidents, style), formatUnfinishedInspections(unfinished)].filter(Boolean).join('\n\n');
+  const listed = withoutRepeatedAdvice(withOneRefusalHint(incidents), diagnoses);
+  return [formatIncidents(listed, style), formatUnfinishedInspections(unfinished)].filter(Boolean).join('\n\n');
 }
 
 /** An app's diagnosis has said already that it crashes or is unhealthy. An expected one doesn't stand for a real failure. */
@@ -48,7 +50,7 @@ function selectShownIncidents(app: ReportedApp): Incident[] {
 
 function formatIncidents(incidents: readonly Incident[], style: Style): string {
   if (incidents.length === 0) return '';
-  const lines = withOneRefusalHint(incidents).map(
+  const lines = incidents.map(
     (incident) => `${markIncident(incident, style)} ${formatIncident(incident, Date.now())}`,
   );
   const crashed = incidents.find(({ kind }) => kind === 'ended');

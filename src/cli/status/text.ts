@@ -1,5 +1,6 @@
 /** Formats a cluster's status as text. `up`, `apps` and `catalog` reuse the parts for endpoints and diagnoses. */
 
+import { withoutRepeatedAdvice } from '../../features/diagnosis/repeated-advice.ts';
 import {
   type Component,
   components,
@@ -91,13 +92,14 @@ export function formatStatus(status: StatusWithDisk, style: Style, openNote?: st
 const maxRefusals = 10;
 
 /** The refusals share one hint. They have no age, so that `--watch` only redraws for a new one. */
-function formatRefusals({ incidents = [] }: StatusWithDisk, style: Style): string[] {
+function formatRefusals({ incidents = [], troubles }: StatusWithDisk, style: Style): string[] {
   if (incidents.length === 0) return [];
   const omitted = incidents.length - maxRefusals;
+  const advised = troubles?.find(({ observations }) => observations?.some(({ remedy }) => remedy === refusalHint));
   return [
     ...incidents.slice(-maxRefusals).map(({ app, sentence }) => `${style.yellow('!')} ${app}: ${sentence}`),
     ...(omitted > 0 ? [adaptCommands`  \`devcluster events --since 10m\` lists ${String(omitted)} more.`] : []),
-    `  Fix: ${refusalHint}`,
+    `  Fix: ${advised ? `As for ${advised.app}.` : refusalHint}`,
   ];
 }
 
@@ -137,7 +139,7 @@ function formatFailure({ name, failure }: NodeReport, style: Style): string[] {
 
 /** Formats why apps aren't running. Apps that only need more time aren't marked as errors. */
 export function formatDiagnoses(diagnoses: readonly AppDiagnosisSummary[], style: Style): string[] {
-  return diagnoses.map(
+  return withoutRepeatedAdvice(diagnoses).map(
     (diagnosis) => `${markDiagnosis(diagnosis, style)} ${diagnosis.app}: ${formatReason(diagnosis)}`,
   );
 }

@@ -9,9 +9,16 @@ export type BlockedName = Pick<BlockedLookup, 'name' | 'pattern'>;
 /** A diagnosis names at most this many. */
 const maxNames = 3;
 
-/** Says that a name is blocked, and which lines of devcluster.yml let it resolve. */
-export function describeBlockedLookup({ name, pattern }: BlockedName): string {
-  return adaptCommands`${name} is blocked: add \`${name}: /APP\` to \`network.aliases\` for a stand-in, or remove \`${pattern}\` from \`network.blocked\` to reach the real host, which an isolated cluster must also have in \`network.allowed\`, and run \`devcluster up\``;
+/** Says that names are blocked, and which lines of devcluster.yml let them resolve. */
+export function describeBlockedLookups(lookups: readonly BlockedName[]): string {
+  const aliases = lookups.map(({ name }) => `\`${name}: /APP\``).join(', ');
+  const patterns = [...new Set(lookups.map(({ pattern }) => `\`${pattern}\``))].join(', ');
+  return adaptCommands`${describeBlockedNames(lookups)}: add ${aliases} to \`network.aliases\` for a stand-in, or remove ${patterns} from \`network.blocked\` to reach the real host, which an isolated cluster must also have in \`network.allowed\`, and run \`devcluster up\``;
+}
+
+/** Says only that names are blocked, for a message that has the advice elsewhere. */
+export function describeBlockedNames(lookups: readonly BlockedName[]): string {
+  return `${lookups.map(({ name }) => name).join(' and ')} ${lookups.length > 1 ? 'are' : 'is'} blocked`;
 }
 
 /**

@@ -7,7 +7,7 @@ import { definitionOf, isPodStatus, listInstances, type Workload } from '#protoc
 import { findStartRefusal } from '#protocols/mesos/start-refusal';
 import { maskMessages } from '#support/secrets/message-fields';
 import { hideUriCredentials } from '#support/secrets/uri-credentials';
-import { type BlockedName, describeBlockedLookup, selectBlockedLookups } from './blocked.ts';
+import { type BlockedName, describeBlockedLookups, selectBlockedLookups } from './blocked.ts';
 import {
   type Demand,
   demandOfPod,
@@ -130,7 +130,7 @@ async function withBlockedLookups(
     const selected = selectBlockedLookups(lookups, app, allDefinitions);
     if (selected.length === 0) return diagnosis;
     const blocked = selected.map(({ name, pattern }) => ({ name, pattern }));
-    return { ...diagnosis, blocked, sentence: [diagnosis.sentence, ...blocked.map(describeBlockedLookup)].join('; ') };
+    return { ...diagnosis, blocked, sentence: `${diagnosis.sentence}; ${describeBlockedLookups(blocked)}` };
   };
   return Promise.all(diagnoses.map(addBlocked));
 }

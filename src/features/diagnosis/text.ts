@@ -4,7 +4,7 @@ import { adaptCommands } from '#support/command-lines';
 import { cutLine } from '#support/text/cut-line';
 import { dropOutdatedLines, summarizeEnd } from '#support/text/error-line';
 import type { ErrorSummary } from '#support/text/stack-trace';
-import { type BlockedName, describeBlockedLookup } from './blocked.ts';
+import { type BlockedName, describeBlockedLookups } from './blocked.ts';
 import type { Demand } from './capacity.ts';
 import type { Cause, StartingCause, UnreachableNode } from './cause.ts';
 import { describeCheckFailure } from './check-failure.ts';
@@ -60,7 +60,7 @@ export function describeWithoutCounts(
 ): string {
   if (diagnosis.kind !== 'ended') return diagnosis.sentence;
   const ending = describeEnding({ ...diagnosis, starts: 1, nextTrySeconds: 0 });
-  return [ending, ...(diagnosis.blocked ?? []).map(describeBlockedLookup)].join('; ');
+  return diagnosis.blocked ? `${ending}; ${describeBlockedLookups(diagnosis.blocked)}` : ending;
 }
 
 export function describeWait({ reason, awaits }: StartingCause): string {

@@ -60,13 +60,24 @@ export function formatInline(value: unknown): string {
 
 /** Formats one paragraph for each remedy, with a line for each finding that the remedy solves. */
 export function formatFindings(findings: readonly Finding[]): string[] {
-  const lines = new Map<string, Set<string>>();
   const describe = ({ file, app, field, problem }: Finding) => [file, app, field, problem].filter(Boolean).join(': ');
-  for (const each of findings) {
-    const remedy = formatRemedy(each);
-    lines.getOrInsert(remedy, new Set()).add(describe(each));
-  }
-  return [...lines].map(([remedy, problems]) => [...problems, remedy].join('\n  '));
+  const paragraphs = [...Map.groupBy(shareStandInRemedy(findings), formatRemedy)];
+  const firstOpen = paragraphs.findIndex(([remedy]) => remedy.endsWith(isolationRemedy));
+  return paragraphs.map(([remedy, solved], i) => {
+    const advice = i > firstOpen ? remedy.replace(` ${isolationRemedy}`, '') : remedy;
+    return [...new Set(solved.map(describe)), advice].join('\n  ');
+  });
+}
+
+/** Gives several hosts that need a stand-in the same remedy, so that they share a paragraph. */
+function shareStandInRemedy(findings: readonly Finding[]): readonly Finding[] {
+  const needsStandIn = ({ app, fix, isExample, remedy }: Finding) =>
+    isExample && fix?.type === 'setting' && fix.path[1] === 'aliases' && remedy.startsWith(describeFix(fix, app));
+  if (new Set(findings.filter(needsStandIn).map(({ host }) => host)).size < 2) return findings;
+  const remedy = adaptCommands(
+    'For each host that an app needs, add `HOST: /APP` under `network.aliases` in devcluster.yml, and run `devcluster up`. Replace APP by the app that stands in for it.',
+  );
+  return findings.map((each) => (needsStandIn(each) ? { ...each, remedy } : each));
 }
 
 /** The fields of a finding that `--json` promises. */

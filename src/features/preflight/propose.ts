@@ -197,8 +197,3 @@ function addAttributes(nodes: readonly NodeConfig[], findings: readonly Finding[
     return { ...node, attributes: { ...node.attributes, ...Object.fromEntries(added) } };
   });
 }
-
-/** Returns the host of a finding whose fix is an alias that only the user can complete. */
-export function findUnservedHost({ fix, isExample }: Finding): string | undefined {
-  return isExample && fix?.type === 'setting' && fix.path[1] === 'aliases' ? fix.path[2] : undefined;
-}

@@ -1,5 +1,6 @@
 // The error of a deployment that failed or timed out, with its diagnoses and its hint.
 
+import { withoutRepeatedAdvice } from '../diagnosis/repeated-advice.ts';
 import { DevclusterError } from '#support/errors';
 import { cutLine } from '#support/text/cut-line';
 import { summarizeEnd } from '#support/text/error-line';
@@ -49,7 +50,7 @@ export function createDeploymentError(
   const timeoutText = isImpossible ? "can't succeed" : `is not done after ${Math.round(timeoutMs / 100) / 10} s`;
   const what = code === 'DEPLOYMENT_TIMEOUT' ? timeoutText : 'fails';
   const omitsOutput = diagnoses.every(({ app }) => options.isOutputShown?.(app));
-  const lines = diagnoses.map((diagnosis) => formatDiagnosis(diagnosis, omitsOutput));
+  const lines = withoutRepeatedAdvice(diagnoses).map((diagnosis) => formatDiagnosis(diagnosis, omitsOutput));
   // A crash-looping app may happen to be running at the deadline and have no diagnosis, so name its last failure.
   if (lines.length === 0 && failedTask) lines.push(failedTask.what);
   const message = `The deployment of ${names} ${what}${lines.length > 0 ? `:\n${lines.join('\n')}` : ''}`;

@@ -1,3 +1,4 @@
+import { withoutRepeatedAdvice } from '../../diagnosis/repeated-advice.ts';
 import type { Variables } from '#support/processes/variables';
 import type { OpenCluster } from '../../../cluster/context.ts';
 import { fetchIncidents } from '../../incidents/follow.ts';
@@ -21,7 +22,7 @@ export function summarizeIncidents(incidents: readonly Incident[]): string[] {
   if (incidents.length === 0) return [];
   const head =
     incidents.length > maxIncidents ? `incidents (the last ${maxIncidents} of ${incidents.length}):` : 'incidents:';
-  const lines = withOneRefusalHint(incidents.slice(-maxIncidents)).flatMap((incident) =>
+  const lines = withoutRepeatedAdvice(withOneRefusalHint(incidents.slice(-maxIncidents))).flatMap((incident) =>
     formatIncident(incident, Date.now()).split('\n'),
   );
   return [head, ...lines.map((line) => `  ${line}`)];

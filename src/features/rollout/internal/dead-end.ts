@@ -31,6 +31,9 @@ export function listFindingHints(findings: readonly Finding[], diagnoses: readon
   const isInMessage = ({ app, field, fix }: Finding) =>
     (fix?.type === 'size' || field === 'gpus') &&
     diagnoses.some((each) => each.app === app && each.kind === 'unplaced' && each.tooLarge);
-  const lines = findings.map((each) => `${each.app}: ${isInMessage(each) ? '' : `${each.problem}. `}${each.remedy}`);
-  return [...new Set(lines)];
+  return [...Map.groupBy(findings, ({ remedy }) => remedy)].map(([remedy, solved]) => {
+    const problems = solved.flatMap((each) => (isInMessage(each) ? [] : `${each.app}: ${each.problem}.`));
+    const apps = [...new Set(solved.map(({ app }) => app))].join(', ');
+    return `${[...new Set(problems)].join('\n') || `${apps}:`} ${remedy}`;
+  });
 }
