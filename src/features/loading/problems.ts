@@ -22,7 +22,7 @@ interface CommandOutcome {
   diffArguments?: readonly string[] | undefined;
 }
 
-type Problem = Pick<Finding, 'app' | 'failsUpstream' | 'mayBeNew'>;
+type Problem = Pick<Finding, 'app' | 'failsUpstream' | 'mayBeNew' | 'isSettled'>;
 
 export function listChangedIds(plans: readonly Pick<AppPlan, 'id' | 'change'>[]): string[] {
   return plans.filter(({ change }) => change !== 'none').map(({ id }) => id);
@@ -38,17 +38,20 @@ export function formatProblems({ findings, warnings }: Problems): string[] {
 
 /**
  * In a terminal, the problems of unchanged apps share one line, since they were shown when those apps were deployed.
+ * The hosts that devcluster.yml blocks or allows are left out for those apps, also in a log.
  * @param outcome is left out to show all problems in full
  */
 export function warnOfProblems(
   progress: Progress,
   { cluster }: Destination,
-  problems: Problems,
+  found: Problems,
   outcome?: CommandOutcome,
 ): void {
-  const { changedIds, diffArguments = [] } = (progress.isBrief && progress.isTerminal && outcome) || {};
-  const isShown = ({ app, mayBeNew }: Problem) =>
+  const { changedIds, diffArguments = [] } = outcome ?? {};
+  const isNew = ({ app, mayBeNew }: Problem) =>
     !changedIds || mayBeNew || changedIds.some((id) => isIdInGroup(id, app));
+  const problems = selectProblems(found, (problem) => !problem.isSettled || isNew(problem));
+  const isShown = (problem: Problem) => !(progress.isBrief && progress.isTerminal) || isNew(problem);
   const shown = selectProblems(problems, isShown);
   for (const paragraph of formatProblems(shown)) progress.warn(paragraph);
   const proposal =

@@ -1,5 +1,6 @@
 /** Checks that the addresses in an app's variables and command lead to something in the cluster. */
 
+import { findBlockingPattern } from '#protocols/devcluster/blocked-names';
 import { isIPv4 } from 'node:net';
 import { type PortName, standardPorts } from '#protocols/devcluster/components';
 import { parseAliasTarget } from '#protocols/devcluster/extra-names';
@@ -21,6 +22,8 @@ import { appOf, formatExec, podContainersOf } from './workloads.ts';
 interface Directory {
   config: LocalCluster['config'];
   network: TaskNetwork;
+  /** The entries of `network.blocked`, unless the cluster's Mesos-DNS ignores them. */
+  blocked: readonly string[];
   /** The names and addresses that work without further settings. */
   served: ReadonlySet<string>;
   aliases: ReadonlyMap<string, string>;
@@ -31,22 +34,23 @@ interface Directory {
   findService: (name: string) => ParsedDefinition | undefined;
 }
 
-type AddressProblem = Pick<Finding, 'problem' | 'fix' | 'isExample' | 'access'> & { remedy?: string };
+type AddressProblem = Pick<Finding, 'problem' | 'fix' | 'isExample' | 'access' | 'isSettled'> & { remedy?: string };
 
 /** @param all the checked workloads, together with the others that the cluster runs */
 export function checkAddresses(
   workloads: readonly ParsedDefinition[],
   all: readonly ParsedDefinition[],
   vips: readonly Vip[],
-  cluster: LocalCluster,
+  { config, plan }: LocalCluster,
+  hasEmbeddedDns: boolean,
 ): Finding[] {
-  const { config, plan } = cluster;
   const { domain, aliases = {} } = config.network;
   const services = ['leader', 'master', 'slave', 'marathon'].map((name) => `${name}.${domain}`);
   const nodes = (plan?.nodes ?? []).flatMap(({ name, allocation }) => [name, allocation.address]);
   const directory: Directory = {
     config,
     network: createTaskNetwork(config, plan),
+    blocked: hasEmbeddedDns ? (config.network.blocked ?? []) : [],
     served: new Set([...services, ...nodes]),
     aliases: new Map(Object.entries(aliases).map(([name, target]) => [name.toLowerCase(), target])),
     definitions: all.map(({ spec }) => spec),
@@ -118,10 +122,18 @@ function judgeAddress(address: Address, use: Use, directory: Directory): Address
   const isDcosName = directory.vipHosts.has(host) || tasks.has(taskName) || isBalancer || /^zk-\d\.zk$/.test(host);
   if (isDcosName)
     return config.platform === 'dcos' ? undefined : { problem: `nothing serves ${host}`, fix: dcosPlatform };
-  const verdict = judgeForeignName(address, use, directory);
+  const foreign = judgeForeignName(address, use, directory);
+  const verdict = foreign && settleHost(host, foreign, directory);
   const spelling = host.endsWith(dcosDomain) ? proposeSpelling(host, use, directory) : undefined;
   // `init` still writes the alias that makes such a project run, but the advice is the right name.
   return verdict?.fix && spelling ? { ...verdict, remedy: spelling.remedy! } : (spelling ?? verdict);
+}
+
+/** Marks the problem of a host that the user has decided on, by blocking or allowing it. */
+function settleHost(host: string, verdict: AddressProblem, { blocked }: Directory): AddressProblem {
+  if (isIPv4(host) || findBlockingPattern(host, blocked) === undefined)
+    return verdict.access === 'listed' ? { ...verdict, isSettled: true } : verdict;
+  return { ...verdict, problem: `${host} doesn't resolve, since \`network.blocked\` has it`, isSettled: true };
 }
 
 /** An alias would hide a misspelt name here, which then fails in production. */

@@ -71,6 +71,8 @@ export interface Finding {
     | 'host-access';
   /** Whether the problem can be new although its app is unchanged, as after a change of the shell's PATH. */
   mayBeNew?: boolean;
+  /** Whether devcluster.yml blocks or allows the host already, so that an unchanged app needs no warning. */
+  isSettled?: boolean;
   /** Whether Marathon 1.11 is sure to have the problem, so that strict mode rejects the definition. */
   failsUpstream?: boolean;
   file: string;

@@ -68,7 +68,7 @@ export function runPreflight({ workloads, cluster, missing, peers }: PreflightIn
     ...(usesEmbedded(cluster, 'mesos-dns')
       ? []
       : workloads.flatMap((each) => checkUpstreamDns(each, all, cluster.config))),
-    ...checkAddresses(activeWorkloads, all, vips, cluster),
+    ...checkAddresses(activeWorkloads, all, vips, cluster, usesEmbedded(cluster, 'mesos-dns')),
     ...activeWorkloads.flatMap((workload) => checkOtherClusterUrls(workload, all, cluster)),
     ...workloads.flatMap(checkStallingDefinition),
     ...workloads.flatMap(checkOverlappingUpgrade),
