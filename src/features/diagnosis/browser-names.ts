@@ -1,5 +1,7 @@
 // Explains the names in apps' URLs, `<app>.<cluster>.localhost`, which work in a browser but not in a container.
 
+import type { PortOwner } from '#protocols/marathon/vips';
+import { describeLocalOnly } from './local-addresses.ts';
 import { hostnameOf } from '#protocols/marathon/definition/path-id';
 
 export interface BrowserName {
@@ -20,10 +22,10 @@ export function describeBrowserName({ name, cluster }: BrowserName): string {
   return `${name} is a browser's name for an app of the cluster '${cluster}', and works only on your machine`;
 }
 
-/** Says how a task reaches the app instead. @param ids the apps and pods of the task's cluster */
-export function proposeTaskName({ prefix }: BrowserName, ids: readonly string[], domain: string): string {
-  const app = ids.find((id) => hostnameOf(id) === prefix);
+/** Says how a task reaches the app instead. @param apps the apps and pods of the task's cluster */
+export function proposeTaskName({ prefix }: BrowserName, apps: readonly PortOwner[], domain: string): string {
+  const app = apps.find(({ id }) => hostnameOf(id) === prefix);
   return app
-    ? `To reach this cluster's ${app}, use the name ${prefix}.marathon.${domain} with the app's own port.`
+    ? `To reach this cluster's ${app.id}, use the name ${prefix}.marathon.${domain} with the app's own port.${describeLocalOnly([app])}`
     : `Deploy that app to this cluster if it runs in another one, and use its DNS name, such as api.marathon.${domain} for /api.`;
 }

@@ -1,5 +1,6 @@
 // Finds the app that a name is likely to mean although the name doesn't resolve, and says what to write instead.
 
+import { describeLocalOnly } from './local-addresses.ts';
 import { mangleRfc1123 } from '#protocols/dns/labels';
 import { hostnameOf, splitPathId } from '#protocols/marathon/definition/path-id';
 import { dcosDomain, listLabelledPorts, listVipLabels, type PortOwner, parseVip } from '#protocols/marathon/vips';
@@ -118,10 +119,15 @@ function selectNearest(candidates: readonly KnownName[], caller: string): KnownN
 const maxListedNames = 4;
 
 /** Says by which name the intended app is reached, or each of several. */
-export function describeIntendedName({ app, name, alternatives }: IntendedName): string {
+export function describeIntendedName(
+  { app, name, alternatives }: IntendedName,
+  definitions: readonly PortOwner[],
+): string {
+  const ids = name.endsWith(vipSuffix) ? [] : [app, ...alternatives.map((other) => other.app)];
+  const caveat = describeLocalOnly(definitions.filter(({ id }) => ids.includes(id)));
   const listed = alternatives.slice(0, maxListedNames - 1).map((other) => `; for ${other.app}, ${other.name}`);
   const unlisted = alternatives.length - listed.length;
-  return `To reach ${app}, use the name ${name}${listed.join('')}${unlisted > 0 ? `; ${unlisted} more could be meant` : ''}.`;
+  return `To reach ${app}, use the name ${name}${listed.join('')}${unlisted > 0 ? `; ${unlisted} more could be meant` : ''}.${caveat}`;
 }
 
 function listVipNames(definition: PortOwner): KnownName[] {
@@ -164,10 +170,10 @@ interface KnownApps {
 /** Says what to write instead of a name that doesn't resolve, or how to make it resolve. */
 export function proposeName(name: string, { peers, projectApps, domain }: KnownApps, caller: string): string {
   const browserName = findBrowserName(name);
-  const ids = peers.map(({ id }) => id);
-  if (browserName) return `${describeBrowserName(browserName)}. ${proposeTaskName(browserName, ids, domain)}`;
+  const definitions = peers.map(definitionOf);
+  if (browserName) return `${describeBrowserName(browserName)}. ${proposeTaskName(browserName, definitions, domain)}`;
   const condition = `If it needs ${quote(name)},`;
-  const intended = findIntendedName(name, peers.map(definitionOf), domain, caller);
+  const intended = findIntendedName(name, definitions, domain, caller);
   const isStopped = (id: string) => peers.some((peer) => peer.id === id && countDesiredInstances(peer) === 0);
   if (intended?.kind === 'exact' && isStopped(intended.app))
     return adaptCommands`${intended.app} is stopped, so that name doesn't exist. Run \`devcluster start ${intended.app}\`.`;
@@ -178,9 +184,9 @@ export function proposeName(name: string, { peers, projectApps, domain }: KnownA
   const addAlias = (target: string) =>
     adaptCommands`add ${quote(`${name}: ${target}`)} to \`network.aliases\` in devcluster.yml, and run \`devcluster up\``;
   // An alias would hide a misspelling here, which then fails in production.
-  if (intended?.kind === 'misspelt') return describeIntendedName(intended);
+  if (intended?.kind === 'misspelt') return describeIntendedName(intended, definitions);
   if (intended)
-    return `${describeIntendedName(intended)} Or ${addAlias(intended.alternatives.length > 0 ? '/APP' : intended.app)}.`;
+    return `${describeIntendedName(intended, definitions)} Or ${addAlias(intended.alternatives.length > 0 ? '/APP' : intended.app)}.`;
   const kind = findKindByName(name.endsWith(`.${domain}`) ? name.slice(0, -domain.length) : name);
   if (!kind) return `${condition} deploy an app for it, ${addAlias('/APP')}.`;
   if (kind.isOwn) return `${condition} ${addAlias(`leader.${domain}`)}.`;

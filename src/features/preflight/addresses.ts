@@ -1,5 +1,6 @@
 /** Checks that the addresses in an app's variables and command lead to something in the cluster. */
 
+import { findBridgeCall } from './internal/bridge-ports.ts';
 import { findBlockingPattern } from '#protocols/devcluster/blocked-names';
 import { isIPv4 } from 'node:net';
 import { type PortName, standardPorts } from '#protocols/devcluster/components';
@@ -146,7 +147,7 @@ function proposeSpelling(
   if (intended?.kind !== 'misspelt') return undefined;
   return {
     problem: `no app that is deployed has the name ${host}`,
-    remedy: describeIntendedName(intended),
+    remedy: describeIntendedName(intended, definitions),
   };
 }
 
@@ -230,8 +231,10 @@ function judgeMesosName({ host, port }: Address, use: Use, directory: Directory)
       redirectByHand(host, `no app that is deployed has the name ${host}`, use, directory)
     );
   }
-  const owner = viaAgent ? undefined : findPortOwner(target, port, directory);
-  if (owner === undefined) return viaAgent ? undefined : findMissingPort({ host, port }, target, config.network.domain);
+  if (viaAgent) return undefined;
+  const owner = findPortOwner(target, port, directory);
+  const call = { host, port, target, caller: use.workload, field: use.field, value: use.value };
+  if (owner === undefined) return findMissingPort(call, config) ?? findBridgeCall(call, config);
   const location = owner === balancerId ? 'the load balancer' : 'its node';
   return {
     problem: `${host} leads to the task itself, but ${port} is its port on ${location}`,

@@ -1,18 +1,21 @@
 /** Finds an address that joins an app's name with a port that the app doesn't have. */
 
+import { capitalize } from '#support/text/capitalize';
+import type { ClusterConfig } from '../../../config/types.ts';
+import { adviseBridgeAddress, type Call, isBridgedInProduction } from './bridge-ports.ts';
 import { listLabelledPorts } from '#protocols/marathon/vips';
 import { listServicePorts } from '#protocols/marathon-lb/services';
 import { imagesOf } from '../../definitions/shape.ts';
 import { findKindByName } from '../../diagnosis/service-kinds.ts';
-import type { Finding, ParsedDefinition } from '../types.ts';
+import type { Finding } from '../types.ts';
 import { appOf, podContainersOf } from '../workloads.ts';
 
 /** A program may listen on a port that its definition doesn't declare, so any sign of that port counts for it. */
 export function findMissingPort(
-  { host, port }: { host: string; port?: number | undefined },
-  target: ParsedDefinition,
-  domain: string,
+  call: Call,
+  config: ClusterConfig,
 ): Pick<Finding, 'problem' | 'remedy'> | undefined {
+  const { host, port, target } = call;
   const app = appOf(target);
   const fixedPorts = listLabelledPorts(target.spec).flatMap(({ taskPort }) => taskPort || []);
   const settings = JSON.stringify([app?.cmd, app?.args, app?.healthChecks, target.spec.env, podContainersOf(target)]);
@@ -26,7 +29,9 @@ export function findMissingPort(
   const problem = isServicePort
     ? `${host} leads to the task itself, but ${port} is the service port of ${target.id}, on which only a load balancer listens`
     : `${host} leads to ${target.id}, which declares no port ${port}`;
-  const viaBalancer = `give ${target.id} the label HAPROXY_GROUP, and use marathon-lb.marathon.${domain}:${isServicePort ? port : 'SERVICE_PORT'}`;
+  const viaBalancer = `give ${target.id} the label HAPROXY_GROUP, and use marathon-lb.marathon.${config.network.domain}:${isServicePort ? port : 'SERVICE_PORT'}`;
+  if (fixedPorts.length > 0 && isBridgedInProduction(target, config))
+    return { problem, remedy: isServicePort ? `${capitalize(viaBalancer)}.` : adviseBridgeAddress(call, fixedPorts, config) };
   const remedy =
     fixedPorts.length > 0
       ? `Use ${fixedPorts.map((each) => `${host}:${each}`).join(' or ')}${isServicePort ? `. Or ${viaBalancer}` : ''}.`

@@ -20,8 +20,8 @@ export function checkOtherClusterUrls(
     const name = findBrowserName(host);
     if (!name || port === undefined || name.cluster === config.name || browserVariable.test(field)) return [];
     if (Object.keys(aliases).some((alias) => alias.toLowerCase() === host)) return [];
-    const ids = all.map(({ id }) => id).filter((id) => id !== workload.id);
-    const [problem, remedy] = [describeBrowserName(name), proposeTaskName(name, ids, domain)];
+    const others = all.filter(({ id }) => id !== workload.id).map(({ spec }) => spec);
+    const [problem, remedy] = [describeBrowserName(name), proposeTaskName(name, others, domain)];
     return createFinding(workload, { kind: 'address', field, problem, remedy });
   });
 }

@@ -1,9 +1,10 @@
 // Explains why a task doesn't reach another service.
 
+import { describeLocalOnly } from '../../local-addresses.ts';
 import type { FailedLookup } from '#protocols/devcluster/failed-lookups';
 import { mangleRfc1123 } from '#protocols/dns/labels';
 import { hostnameOf } from '#protocols/marathon/definition/path-id';
-import { countDesiredInstances, isPodStatus, listInstances, type Workload } from '#protocols/marathon/workload';
+import { countDesiredInstances, definitionOf, isPodStatus, listInstances, type Workload } from '#protocols/marathon/workload';
 import { adaptCommands } from '#support/command-lines';
 import { findUndeployedApp } from '../../../app-index/names.ts';
 import { findBrowserName } from '../../browser-names.ts';
@@ -60,10 +61,10 @@ export function findWrongPeerPort(situation: Situation): RuleResult {
     const [, label = '', suffix, port = ''] = /([\w.-]{1,200})\.marathon\.([\w.-]+):(\d+)/.exec(String(value)) ?? [];
     const peer = peers.find(({ id }) => mangleRfc1123(hostnameOf(id)) === mangleRfc1123(label));
     const served = peer ? listServedPorts(peer).filter(Boolean) : [];
-    if (suffix === domain && failures.has(port) && served.length > 0 && !served.includes(Number(port)))
+    if (peer && suffix === domain && failures.has(port) && served.length > 0 && !served.includes(Number(port)))
       return {
-        fact: `${nameSubject(task)} failed to connect to port ${port} of ${peer?.id}, whose definition has ${served.join(' and ')}.`,
-        remedy: `In ${name}, replace ${port} by ${served.join(' or ')}.`,
+        fact: `${nameSubject(task)} failed to connect to port ${port} of ${peer.id}, whose definition has ${served.join(' and ')}.`,
+        remedy: `In ${name}, replace ${port} by ${served.join(' or ')}.${describeLocalOnly([definitionOf(peer)])}`,
       };
   }
   return undefined;
@@ -73,11 +74,12 @@ function proposeHost({ peers, domain }: Situation, port: number | undefined, set
   const replaceBy = (host: string) => `In ${setting}, replace localhost by ${host}`;
   const servers = peers.filter((peer) => port !== undefined && listServedPorts(peer).includes(port)).slice(0, maxNames);
   if (servers.length > 0)
-    return `${replaceBy(servers.map(({ id }) => `${toDnsName(id, domain)} (${id})`).join(' or '))}.`;
+    return `${replaceBy(servers.map(({ id }) => `${toDnsName(id, domain)} (${id})`).join(' or '))}.${describeLocalOnly(servers.map(definitionOf))}`;
   const kind = findKindByPort(port);
   if (!kind) return `${replaceBy(`the other app's name, such as db.marathon.${domain} for /db`)}.`;
   if (kind.isOwn) return `${replaceBy(`leader.${domain}`)}.`;
-  return adaptCommands`${replaceBy(toDnsName(`/catalog/${kind.name}`, domain))}, and start that server with \`devcluster catalog add ${kind.name}\`.`;
+  const id = `/catalog/${kind.name}`;
+  return adaptCommands`${replaceBy(toDnsName(id, domain))}, and start that server with \`devcluster catalog add ${kind.name}\`.${describeLocalOnly([{ id }])}`;
 }
 
 export function findFailedLookups(situation: Situation): RuleResult {
