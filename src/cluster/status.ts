@@ -105,6 +105,7 @@ export interface AppDiagnosisSummary {
   app: string;
   kind: string;
   sentence: string;
+  observations?: readonly { rule: string; remedy?: string | undefined }[];
   /** Set if the app or devcluster intended this, so that it is no failure. */
   isExpected?: true;
 }

@@ -1,8 +1,8 @@
 // Formats what `apps` says below its table and diagnoses: the recent incidents, and the inspections that didn't finish.
 
-import { withoutRepeatedAdvice } from '../../features/diagnosis/repeated-advice.ts';
 import { adaptCommands } from '#support/command-lines';
 import type { Diagnosis } from '../../features/diagnosis/diagnose.ts';
+import { withoutRepeatedAdvice } from '../../features/diagnosis/repeated-advice.ts';
 import { isProblem, isRefusalInDiagnosis } from '../../features/incidents/state.ts';
 import { formatIncident, formatLogsCommand, withOneRefusalHint } from '../../features/incidents/text.ts';
 import type { Incident } from '../../features/incidents/types.ts';
@@ -50,9 +50,7 @@ function selectShownIncidents(app: ReportedApp): Incident[] {
 
 function formatIncidents(incidents: readonly Incident[], style: Style): string {
   if (incidents.length === 0) return '';
-  const lines = incidents.map(
-    (incident) => `${markIncident(incident, style)} ${formatIncident(incident, Date.now())}`,
-  );
+  const lines = incidents.map((incident) => `${markIncident(incident, style)} ${formatIncident(incident, Date.now())}`);
   const crashed = incidents.find(({ kind }) => kind === 'ended');
   const hints = crashed ? [`${formatLogsCommand(crashed)} has the output of ended tasks.`] : [];
   return [style.bold('Incidents in the last 10 minutes:'), ...lines, ...hints].join('\n');

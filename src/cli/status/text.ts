@@ -1,6 +1,5 @@
 /** Formats a cluster's status as text. `up`, `apps` and `catalog` reuse the parts for endpoints and diagnoses. */
 
-import { withoutRepeatedAdvice } from '../../features/diagnosis/repeated-advice.ts';
 import {
   type Component,
   components,
@@ -17,6 +16,7 @@ import { describeIsolation } from '../../config/isolation.ts';
 import { classifyDiagnosis } from '../../features/app-state/judge.ts';
 import type { RuntimeState } from '../../features/app-state/state.ts';
 import { refusalHint } from '../../features/diagnosis/refusal-text.ts';
+import { withoutRepeatedAdvice } from '../../features/diagnosis/repeated-advice.ts';
 import { formatReason } from '../../features/diagnosis/text.ts';
 import type { Style } from '../table/spec.ts';
 import { formatTable } from '../terminal/table.ts';

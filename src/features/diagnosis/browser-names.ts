@@ -1,8 +1,8 @@
 // Explains the names in apps' URLs, `<app>.<cluster>.localhost`, which work in a browser but not in a container.
 
+import { hostnameOf } from '#protocols/marathon/definition/path-id';
 import type { PortOwner } from '#protocols/marathon/vips';
 import { describeLocalOnly } from './local-addresses.ts';
-import { hostnameOf } from '#protocols/marathon/definition/path-id';
 
 export interface BrowserName {
   name: string;

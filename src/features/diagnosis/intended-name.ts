@@ -1,6 +1,5 @@
 // Finds the app that a name is likely to mean although the name doesn't resolve, and says what to write instead.
 
-import { describeLocalOnly } from './local-addresses.ts';
 import { mangleRfc1123 } from '#protocols/dns/labels';
 import { hostnameOf, splitPathId } from '#protocols/marathon/definition/path-id';
 import { dcosDomain, listLabelledPorts, listVipLabels, type PortOwner, parseVip } from '#protocols/marathon/vips';
@@ -10,6 +9,7 @@ import { editDistance } from '#support/text/closest-word';
 import { uniqueBy } from '#support/values/group-by';
 import { adviseDeployment, findUndeployedApp, type ProjectApp } from '../app-index/names.ts';
 import { describeBrowserName, findBrowserName, proposeTaskName } from './browser-names.ts';
+import { describeLocalOnly } from './local-addresses.ts';
 import { quote } from './observation.ts';
 import { findKindByName } from './service-kinds.ts';
 

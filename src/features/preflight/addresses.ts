@@ -1,8 +1,7 @@
 /** Checks that the addresses in an app's variables and command lead to something in the cluster. */
 
-import { findBridgeCall } from './internal/bridge-ports.ts';
-import { findBlockingPattern } from '#protocols/devcluster/blocked-names';
 import { isIPv4 } from 'node:net';
+import { findBlockingPattern } from '#protocols/devcluster/blocked-names';
 import { type PortName, standardPorts } from '#protocols/devcluster/components';
 import { parseAliasTarget } from '#protocols/devcluster/extra-names';
 import { hostnameOf } from '#protocols/marathon/definition/path-id';
@@ -12,6 +11,7 @@ import { createTaskNetwork, decideHostAccess, localHost, type TaskNetwork } from
 import { describeIntendedName, findIntendedName } from '../diagnosis/intended-name.ts';
 import { type Address, findAddresses, findAddressesInVariable } from './find-addresses.ts';
 import { createFinding, describeFix, manualEditRemedy, patch, setting } from './findings.ts';
+import { findBridgeCall } from './internal/bridge-ports.ts';
 import { findMissingPort } from './internal/missing-port.ts';
 import { dcosPlatform } from './internal/roles.ts';
 import { balancerId, balancerSetting, servicesOf } from './internal/routing.ts';
@@ -134,7 +134,7 @@ function judgeAddress(address: Address, use: Use, directory: Directory): Address
 function settleHost(host: string, verdict: AddressProblem, { blocked }: Directory): AddressProblem {
   if (isIPv4(host) || findBlockingPattern(host, blocked) === undefined)
     return verdict.access === 'listed' ? { ...verdict, isSettled: true } : verdict;
-  return { ...verdict, problem: `${host} doesn't resolve, since \`network.blocked\` has it`, isSettled: true };
+  return { ...verdict, problem: `${verdict.problem}; \`network.blocked\` has it`, isSettled: true };
 }
 
 /** An alias would hide a misspelt name here, which then fails in production. */

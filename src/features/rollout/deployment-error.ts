@@ -1,12 +1,12 @@
 // The error of a deployment that failed or timed out, with its diagnoses and its hint.
 
-import { withoutRepeatedAdvice } from '../diagnosis/repeated-advice.ts';
 import { DevclusterError } from '#support/errors';
 import { cutLine } from '#support/text/cut-line';
 import { summarizeEnd } from '#support/text/error-line';
 import { condenseStackTrace } from '#support/text/stack-trace';
 import { chooseWording, nameStatusCommand } from '#support/wording';
 import type { Diagnosis } from '../diagnosis/diagnose.ts';
+import { withoutRepeatedAdvice } from '../diagnosis/repeated-advice.ts';
 import { isStalledUpgrade } from '../diagnosis/stalled-upgrades.ts';
 import { listObservationTexts, selectEndLines } from '../diagnosis/text.ts';
 import { type EarlierTasks, hintOnFailure, hintOnLogs } from './failure-hint.ts';

@@ -34,7 +34,8 @@ export function findBridgeCall(call: Call, config: ClusterConfig): Pick<Finding,
 
 /** Whether the app's own definition puts it into a bridge. A patch may have replaced production's overlay network. */
 export function isBridgedInProduction(target: ParsedDefinition, config: ClusterConfig): boolean {
-  const isNetwork = (path: string) => /^(networks|ipAddress|container\.docker\.network)\b|^container(\.docker)?$/.test(path);
+  const isNetwork = (path: string) =>
+    /^(networks|ipAddress|container\.docker\.network)\b|^container(\.docker)?$/.test(path);
   return isBridged(target.spec) && !isLocalApp(target.id) && !listPatchedFields(target, config).some(isNetwork);
 }
 
@@ -51,7 +52,8 @@ export function adviseBridgeAddress(call: Call, ports: readonly Address['port'][
 
 function describePatch(app: string, { host, field, value }: Call, addresses: readonly string[]): string {
   // A value with more than an address may contain a secret, and isn't repeated.
-  const [, scheme = '', name, slash = ''] = /^([a-z][\w+.:-]*:\/\/)?([\w.-]+)(?::\d+)?(\/?)$/i.exec(String(value)) ?? [];
+  const [, scheme = '', name, slash = ''] =
+    /^([a-z][\w+.:-]*:\/\/)?([\w.-]+)(?::\d+)?(\/?)$/i.exec(String(value)) ?? [];
   // In a variable such as DB_HOST, the port comes from another variable.
   const isWhole = name === host && addresses.length === 1 && (value !== host || addresses[0] === host);
   if (!isWhole)
@@ -65,15 +67,23 @@ function isSetLocally({ host, caller, field }: Call, config: ClusterConfig): boo
   const normalize = (path: string) => path.replace(/^environment\b/, 'env').replace(/\[[^\]]*\]/g, '');
   const isWithin = (inner: string, outer: string) => `${normalize(inner)}.`.startsWith(`${normalize(outer)}.`);
   if (listPatchedFields(caller, config).some((path) => isWithin(field, path) || isWithin(path, field))) return true;
-  const values = [...listStrings(config.variables ?? {}).map(({ text }) => text), ...listMaskedValues(caller.rawDefinition)];
+  const values = [
+    ...listStrings(config.variables ?? {}).map(({ text }) => text),
+    ...listMaskedValues(caller.rawDefinition),
+  ];
   return values.some((text) => text.toLowerCase().includes(host));
 }
 
 /** An app that only Marathon has reported doesn't tell its patched fields, so the cluster's patches stand in. */
-function listPatchedFields({ id, patchedFields }: ParsedDefinition, { patches = [] }: ClusterConfig): readonly string[] {
+function listPatchedFields(
+  { id, patchedFields }: ParsedDefinition,
+  { patches = [] }: ClusterConfig,
+): readonly string[] {
   return (
     patchedFields ??
-    patches.filter((each) => selectsApp(each, id, undefined)).flatMap(({ set = {}, remove = [] }) => [...Object.keys(set), ...remove])
+    patches
+      .filter((each) => selectsApp(each, id, undefined))
+      .flatMap(({ set = {}, remove = [] }) => [...Object.keys(set), ...remove])
   );
 }
 

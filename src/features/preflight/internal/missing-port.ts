@@ -1,20 +1,17 @@
 /** Finds an address that joins an app's name with a port that the app doesn't have. */
 
-import { capitalize } from '#support/text/capitalize';
-import type { ClusterConfig } from '../../../config/types.ts';
-import { adviseBridgeAddress, type Call, isBridgedInProduction } from './bridge-ports.ts';
 import { listLabelledPorts } from '#protocols/marathon/vips';
 import { listServicePorts } from '#protocols/marathon-lb/services';
+import { capitalize } from '#support/text/capitalize';
+import type { ClusterConfig } from '../../../config/types.ts';
 import { imagesOf } from '../../definitions/shape.ts';
 import { findKindByName } from '../../diagnosis/service-kinds.ts';
 import type { Finding } from '../types.ts';
 import { appOf, podContainersOf } from '../workloads.ts';
+import { adviseBridgeAddress, type Call, isBridgedInProduction } from './bridge-ports.ts';
 
 /** A program may listen on a port that its definition doesn't declare, so any sign of that port counts for it. */
-export function findMissingPort(
-  call: Call,
-  config: ClusterConfig,
-): Pick<Finding, 'problem' | 'remedy'> | undefined {
+export function findMissingPort(call: Call, config: ClusterConfig): Pick<Finding, 'problem' | 'remedy'> | undefined {
   const { host, port, target } = call;
   const app = appOf(target);
   const fixedPorts = listLabelledPorts(target.spec).flatMap(({ taskPort }) => taskPort || []);
@@ -31,7 +28,10 @@ export function findMissingPort(
     : `${host} leads to ${target.id}, which declares no port ${port}`;
   const viaBalancer = `give ${target.id} the label HAPROXY_GROUP, and use marathon-lb.marathon.${config.network.domain}:${isServicePort ? port : 'SERVICE_PORT'}`;
   if (fixedPorts.length > 0 && isBridgedInProduction(target, config))
-    return { problem, remedy: isServicePort ? `${capitalize(viaBalancer)}.` : adviseBridgeAddress(call, fixedPorts, config) };
+    return {
+      problem,
+      remedy: isServicePort ? `${capitalize(viaBalancer)}.` : adviseBridgeAddress(call, fixedPorts, config),
+    };
   const remedy =
     fixedPorts.length > 0
       ? `Use ${fixedPorts.map((each) => `${host}:${each}`).join(' or ')}${isServicePort ? `. Or ${viaBalancer}` : ''}.`

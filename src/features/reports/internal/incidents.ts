@@ -1,6 +1,6 @@
-import { withoutRepeatedAdvice } from '../../diagnosis/repeated-advice.ts';
 import type { Variables } from '#support/processes/variables';
 import type { OpenCluster } from '../../../cluster/context.ts';
+import { withoutRepeatedAdvice } from '../../diagnosis/repeated-advice.ts';
 import { fetchIncidents } from '../../incidents/follow.ts';
 import { formatIncident, withOneRefusalHint } from '../../incidents/text.ts';
 import type { Incident } from '../../incidents/types.ts';

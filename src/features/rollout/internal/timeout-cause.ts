@@ -21,7 +21,8 @@ export function findTimeoutCause(diagnoses: readonly Diagnosis[]): TimeoutCause 
 function toTimeoutCause(diagnosis: Diagnosis): TimeoutCause | undefined {
   const { app, observations = [], blocked = [], hopeless } = diagnosis;
   const lasting = observations.find(({ rule, remedy }) => remedy && lastingRules.includes(rule));
-  if (!lasting && blocked[0]) return { text: `${app}: ${describeBlockedNames(blocked)}; fix that first.`, mayPass: !hopeless };
+  if (!lasting && blocked[0])
+    return { text: `${app}: ${describeBlockedNames(blocked)}; fix that first.`, mayPass: !hopeless };
   const { fact, remedy } = lasting ?? observations.find((each) => each.remedy) ?? {};
   const text = remedy ? [fact, 'Apply the fix above first.'].filter(Boolean).join(' ') : describeKind(diagnosis);
   return text === undefined ? undefined : { text: `${app}: ${text}`, mayPass: !lasting && !hopeless };

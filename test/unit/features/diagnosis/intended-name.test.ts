@@ -37,5 +37,13 @@ it.each([
   ['db', '/web', 'To reach /blog/db, use the name db.blog.marathon.mesos; for /shop/db, db.shop.marathon.mesos.'],
 ])("%s, as %s uses it, means the caller's own group's app, or else any that fits", (name, caller, advice) => {
   const apps = ['/blog/db', '/blog/search', '/shop/db', '/shop/search'].map((id) => ({ id }));
-  expect(describeIntendedName(findIntendedName(name, apps, 'mesos', caller)!)).toBe(advice);
+  expect(describeIntendedName(findIntendedName(name, apps, 'mesos', caller)!, apps)).toBe(advice);
+});
+
+it("advises a patch for a bridge container's name, but not for its VIP", () => {
+  const container = { type: 'DOCKER', portMappings: [{ containerPort: 80, labels: { VIP_0: '/shop/api:80' } }] };
+  const apps = [{ id: '/shop/api', networks: [{ mode: 'container/bridge' }], container }] as never;
+  const advise = (name: string) => describeIntendedName(findIntendedName(name, apps, 'mesos')!, apps);
+  expect(advise('api')).toContain('with `patches` in devcluster.yml, and not in the definition');
+  expect(advise('shop-api.marathon.l4lb.thisdcos.directory')).toBe(`To reach /shop/api, use the name ${vip}.`);
 });

@@ -86,3 +86,30 @@ it.each([
   const container = { type: 'DOCKER', docker: { image: 'registry.test/web', forcePullImage } };
   expect(await formatDiagnosisOf(createApp({ container, ...endedWith(pullFailure(error)) }))).toMatch(remedy);
 });
+
+describe('a start that Docker refuses', () => {
+  const reason = 'unable to find user nobody2: no matching entries in passwd file';
+  const clauses =
+    'failed to create task for container: failed to create shim task: OCI runtime create failed: runc create failed: unable to start container process: error during container init: ';
+
+  it.each([
+    ['the status', `Container exited with status 125: ${reason}`, []],
+    ["the status, after the runtime's clauses", `Container exited with status 125: ${clauses}${reason}`, []],
+    [
+      "an upstream agent's output",
+      'Container exited with status 125',
+      [`docker: Error response from daemon: ${reason}`, "See 'docker run --help'."],
+    ],
+  ])('is quoted from %s', async (_, message, stderr) => {
+    expect(await formatDiagnosisOf(createApp(endedWith(message)), write(...stderr))).toBe(
+      `exited with 125: \`Error response from daemon: ${reason}\``,
+    );
+  });
+
+  it('is quoted without secrets', async () => {
+    const app = createApp(endedWith('Container exited with status 125: bad option open-sesame at https://a:pw12345@b'));
+    const diagnosis = await diagnose(app, {}, { secrets: async () => ['open-sesame'] });
+    expect(diagnosis?.sentence).toContain('bad option');
+    expect(JSON.stringify(diagnosis)).not.toMatch(/sesame|pw12345/);
+  });
+});

@@ -41,3 +41,9 @@ it('shows a problem in full that the shell has caused since the deployment', () 
   const findings = [finding('/web', { mayBeNew: true })];
   expect(listWarnings([], {}, { findings, warnings: [] })).toEqual(['/web: bad\n  Fix it.']);
 });
+
+it.each([{}, { isTerminal: false }])('names a blocked or allowed host only if its app changes, with %j', (screen) => {
+  const found = { findings: [finding('/web', { isSettled: true })], warnings: [] };
+  expect(listWarnings([], screen, found)).toEqual([]);
+  expect(listWarnings(['/web'], screen, found)).toEqual(['/web: bad\n  Fix it.']);
+});

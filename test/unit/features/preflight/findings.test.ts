@@ -31,7 +31,7 @@ it('finds nothing in ordinary definitions', () => {
       id: '/job',
       cmd: 'chown 1000:1000 . && date +%H:%M && java -cp a.jar:b.jar org.apache.mesos http://$HOST:$PORT0',
     }),
-    bridged({ portMappings: [{ containerPort: 5432, hostPort: 0 }] }, { id: '/shop/db' }),
+    app({ id: '/shop/db', cmd: 'postgres -p 5432' }),
     app({ id: '/paused', instances: 0, cpus: 100 }),
     pod({ endpoints: [{ name: 'http', hostPort: 0 }] }),
   ];

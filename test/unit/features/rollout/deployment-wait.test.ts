@@ -284,8 +284,7 @@ describe('the error of a timeout', () => {
     const { message, hint } = createError({ troubles: [starting, tooLarge, crash()], blockingFindings });
     expect(message).toMatch(/^The deployment of \/a can't succeed:/);
     expect(hint?.split('\n')).toEqual([
-      '/a: Shrink it.',
-      '/a: it is large. Shrink it.',
+      '/a: it is large.',
       '/c: it exited. Shrink it.',
       'The deployment stays queued in Marathon; the next one replaces it.',
       '`devcluster logs /a` has its output.',

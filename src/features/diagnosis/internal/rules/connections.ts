@@ -1,14 +1,20 @@
 // Explains why a task doesn't reach another service.
 
-import { describeLocalOnly } from '../../local-addresses.ts';
 import type { FailedLookup } from '#protocols/devcluster/failed-lookups';
 import { mangleRfc1123 } from '#protocols/dns/labels';
 import { hostnameOf } from '#protocols/marathon/definition/path-id';
-import { countDesiredInstances, definitionOf, isPodStatus, listInstances, type Workload } from '#protocols/marathon/workload';
+import {
+  countDesiredInstances,
+  definitionOf,
+  isPodStatus,
+  listInstances,
+  type Workload,
+} from '#protocols/marathon/workload';
 import { adaptCommands } from '#support/command-lines';
 import { findUndeployedApp } from '../../../app-index/names.ts';
 import { findBrowserName } from '../../browser-names.ts';
 import { proposeName, toDnsName } from '../../intended-name.ts';
+import { describeLocalOnly } from '../../local-addresses.ts';
 import { failedResolution, isHostIn, listWords, resolverError } from '../../name-mentions.ts';
 import { quote } from '../../observation.ts';
 import { findKindByPort } from '../../service-kinds.ts';

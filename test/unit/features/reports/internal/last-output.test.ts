@@ -35,7 +35,7 @@ describe("the output in a failed test's summary", () => {
     const lines = formatLastOutput(all, startedAt);
     expect(lines).toHaveLength(26);
     expect(lines[0]).toBe('stderr of /web, last 18 lines:');
-    expect(lines[18]).toBe(`  ${'x'.repeat(200)}…`);
+    expect(lines[18]).toBe(`  ${'x'.repeat(199)}…`);
     expect(lines.at(-1)).toBe('  line 500');
   });
 

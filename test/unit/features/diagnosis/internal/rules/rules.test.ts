@@ -357,6 +357,13 @@ describe('a connection to localhost', () => {
     expect(await formatDiagnosisOf(app, refused)).toContain('catalog add postgres');
   });
 
+  it("is only led to a bridge container's own port, or to the catalog, by a patch", async () => {
+    const container = { portMappings: [{ containerPort: 5432 }] };
+    const peers = [createApp({ id: '/db', networks: [{ mode: 'container/bridge' }], container })];
+    expect(await formatDiagnosisOf(app, refused, { peers })).toMatch(/In production, a bridge .* with `patches`/);
+    expect(await formatDiagnosisOf(app, refused)).toMatch(/Production has no \/catalog\/postgres, .* with `patches`/);
+  });
+
   it("is right for a local process, and for the app's own port", async () => {
     expect(await formatDiagnosisOf(app, { ...refused, network: 'machine' })).not.toContain('container');
     expect(await formatDiagnosisOf(app, write('localhost:8080 refused'))).not.toContain('container');
@@ -502,7 +509,7 @@ describe("a task's output", () => {
   ])('loses secrets before it is cut, if the task %s', async (_, create) => {
     const app = create({ cmd: 'login open-sesame', labels: { 'devcluster.shell': JSON.stringify([['cmd', 6, 17]]) } });
     for (const secret of ['open-sesame', 'open-the-vault']) {
-      const seen = write('Error: no', `Caused by: ${'x'.repeat(234)}${secret}`);
+      const seen = write('Error: no', `Caused by: ${'x'.repeat(494)}${secret}`);
       const json = JSON.stringify(await diagnose(app, seen, { secrets: async () => ['open-the-vault'] }));
       expect(json).toContain('…');
       expect(json).not.toContain('open-');
