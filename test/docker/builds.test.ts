@@ -110,6 +110,17 @@ describe.skipIf(none)('images built from a checkout', () => {
     expect(await listTasks()).toEqual(before);
   });
 
+  it("have Docker's reason in the error and the events if it refuses their start", async () => {
+    removeAfterTest(workspace, '/refused');
+    const docker = { image: tinyImage, parameters: [{ key: 'device', value: '/dev/nosuchdevice' }] };
+    await write({ 'out/refused.json': { ...app('/refused', tinyImage), container: { type: 'DOCKER', docker } } });
+    const reason = /exited with 12\d.*: `Error response from daemon: .*nosuchdevice/;
+    const { code, stderr } = await workspace.run('deploy', 'out/refused.json');
+    expect([code, stderr]).toEqual([7, expect.stringMatching(reason)]);
+    const readEvents = async () => (await workspace.run('events', '--since', '1h', '--app', '/refused')).stdout;
+    await expect.poll(readEvents).toMatch(reason);
+  });
+
   it('leave no temporary tag after Ctrl-C', async () => {
     // This `docker` interrupts devcluster when the image has got its temporary tag.
     const docker = `${execSync('command -v docker')}`.trim();

@@ -1,5 +1,6 @@
 import { listFixedHostPorts } from '#protocols/marathon/fixed-ports';
 import type { AppInfo, DeclinedOfferStep } from '#protocols/marathon/types';
+import { dropRuntimeClauses } from '#protocols/mesos/start-refusal';
 import { adaptCommands } from '#support/command-lines';
 import { cutLine } from '#support/text/cut-line';
 import { dropOutdatedLines, summarizeEnd } from '#support/text/error-line';
@@ -139,7 +140,7 @@ function describeEnding(cause: EndedCause): string {
     ...(nextTrySeconds >= minNamedDelaySeconds ? [`next try in ${nextTrySeconds} s`] : []),
   ];
   const quoted = selectQuotedError(cause)?.error;
-  return `${cutLine(end)}${describeSuspicion(cause)}${counts.length > 0 ? ` (${counts.join(', ')})` : ''}${quoted === undefined ? '' : `: \`${cutLine(quoted)}\``}`;
+  return `${cutLine(dropRuntimeClauses(end))}${describeSuspicion(cause)}${counts.length > 0 ? ` (${counts.join(', ')})` : ''}${quoted === undefined ? '' : `: \`${cutLine(quoted)}\``}`;
 }
 
 /** Returns the lines that belong to a task's end. */

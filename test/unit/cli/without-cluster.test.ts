@@ -105,8 +105,9 @@ patches: [{ app: /web, set: { container.docker.image: patched } }]`,
   });
   const cwd = join(project.cwd, 'docs');
   await mkdir(cwd);
-  const { stdout } = await runCommand({ ...project, cwd }, ['generate', 'kubernetes']);
-  expect(stdout.match(/(?<=image: )\S+/g)?.sort()).toEqual(['api:1', 'web:1']);
+  const inFolder = withVariables({ ...project, cwd }, { PATH: process.env.PATH ?? '' });
+  const { stdout, stderr } = await runCommand(inFolder, ['generate', 'kubernetes']);
+  expect(stdout.match(/(?<=image: )\S+/g)?.sort(), stderr).toEqual(['api:1', 'web:1']);
 });
 
 describe('`generate kubernetes` says that `variables` are only for the own cluster', () => {

@@ -6,7 +6,11 @@ const heading = 'Error response from daemon: ';
 
 /** Each layer between the engine and the kernel adds such a clause, and together they would fill a quote. */
 const runtimeClauses =
-  /^(?:(?:failed to create (?:shim )?task(?: for container)?|failed to create shim|OCI runtime create failed|runc create failed|unable to start container process|error during container init|\w+\.go:\d+|starting container process caused|container init caused): )+/;
+  /(?:(?:failed to create (?:shim )?task(?: for container)?|failed to create shim|OCI runtime create failed|runc create failed|unable to start container process|error during container init|\w+\.go:\d+|starting container process caused|container init caused): )+/;
+
+export function dropRuntimeClauses(message: string): string {
+  return message.replace(runtimeClauses, '');
+}
 
 /**
  * Returns Docker's error in one line, or undefined if the task has ended otherwise. The embedded agent has the reason in
@@ -20,5 +24,5 @@ export function findStartRefusal(message: string, stderr: readonly string[] = []
   const reason =
     /^Container exited with status \d+: (.+)/s.exec(message)?.[1] ??
     stderr.findLast((line) => line.startsWith(`docker: ${heading}`))?.replace(`docker: ${heading}`, '');
-  return reason && heading + reason.replace(runtimeClauses, '').replace(/\s+/g, ' ').trim();
+  return reason && heading + dropRuntimeClauses(reason).replace(/\s+/g, ' ').trim();
 }

@@ -106,6 +106,11 @@ describe('a start that Docker refuses', () => {
     );
   });
 
+  it("lacks the runtime's clauses with the Mesos containerizer too, as in a pod", async () => {
+    const app = createApp(endedWith(`Failed to launch container: ${clauses}${reason}`));
+    expect(await formatDiagnosisOf(app)).toBe(`Failed to launch container: ${reason}`);
+  });
+
   it('is quoted without secrets', async () => {
     const app = createApp(endedWith('Container exited with status 125: bad option open-sesame at https://a:pw12345@b'));
     const diagnosis = await diagnose(app, {}, { secrets: async () => ['open-sesame'] });
