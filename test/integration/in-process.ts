@@ -56,7 +56,7 @@ async function runCommand(origin: Origin, args: readonly string[], signal: Abort
   const name = request?.kind === 'command' ? request.command.name : '';
   if (usesStreams(name, args)) throw new Error(`Use workspace.spawn for devcluster ${args.join(' ')}`);
   // Definitions are read relative to the process's working directory.
-  const leave = ['deploy', 'diff', 'init'].includes(name) ? enter(origin.folder) : undefined;
+  const leave = ['deploy', 'diff', 'generate', 'init'].includes(name) ? enter(origin.folder) : undefined;
   const result: Result = { code: exitCodes.ok, stdout: '', stderr: '' };
   const capture = (stream: 'stdout' | 'stderr') => (text: string) => {
     result[stream] += text;

@@ -1,8 +1,10 @@
 // What commands print, and their exit codes, while there is no cluster.
+
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { exitCodes } from '#support/errors';
+import { runInProcess } from '../../integration/in-process.ts';
 import type { Files } from './init-repository.ts';
 import { createProject, type Project } from './recorded-cluster.ts';
 import { runCommand } from './stubbed-cluster.ts';
@@ -103,10 +105,10 @@ patches: [{ app: /web, set: { container.docker.image: patched } }]`,
     'web.json': define('web'),
     'api.txt': define('api'),
   });
-  const cwd = join(project.cwd, 'docs');
-  await mkdir(cwd);
-  const inFolder = withVariables({ ...project, cwd }, { PATH: process.env.PATH ?? '' });
-  const { stdout, stderr } = await runCommand(inFolder, ['generate', 'kubernetes']);
+  const folder = join(project.cwd, 'docs');
+  await mkdir(folder);
+  const environment = { ...project.env, PATH: process.env.PATH ?? '' };
+  const { stdout, stderr } = await runInProcess({ folder, environment }, ['generate', 'kubernetes']);
   expect(stdout.match(/(?<=image: )\S+/g)?.sort(), stderr).toEqual(['api:1', 'web:1']);
 });
 
