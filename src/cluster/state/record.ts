@@ -60,8 +60,6 @@ export interface ClusterRecord extends Stamped {
   worktree?: RecordedWorktree | undefined;
   /** The other linked worktrees in which `up` has run, so that they are found after a move. */
   sharingWorktrees?: readonly RecordedWorktree[] | undefined;
-  /** The options that earlier configurations have set, by catalog entry. They tell a deleted option from one of `--set`. */
-  earlierEntryOptions?: Readonly<Record<string, readonly string[]>> | undefined;
   /** Settings from flags and variables, so that a plain `up` keeps them. */
   overrides?: RawConfig;
   /** Is set if the latest `up` has opened the cluster only because of DEVCLUSTER_ALLOWED, which no later one remembers. */

@@ -33,7 +33,6 @@ import { createEarlierLocalNodesError, hasEarlierLocalNodes } from './earlier-lo
 import { createEarlierUpstreamNodesError, hasEarlierUpstreamNodes } from './earlier-upstream-nodes.ts';
 import { assertDataCanBeIsolated, createProcessClusterError } from './isolation.ts';
 import { adoptLeftData } from './left-data.ts';
-import { collectListedOptions } from './listed-options.ts';
 import { omitProxyPasswords } from './proxy-passwords.ts';
 import { findRemoteEngineError } from './remote-engine.ts';
 import type { UpOptions, UpRun } from './run.ts';
@@ -71,7 +70,6 @@ export async function prepareRun(context: ClusterContext, options: UpOptions): P
     gate: previous?.gate ?? chooseGate({ ...base, config }, keptRecord),
     ...recordCheckout(loaded, storedRecord),
     repository: claimant ?? (storedRecord ?? base).repository,
-    earlierEntryOptions: collectListedOptions(storedRecord),
     overrides: { ...storedRecord?.overrides, ...loaded.overrides },
     isOpenedByVariable: loaded.isOpenedByVariable,
     ...(owner && { owner }),

@@ -17,6 +17,7 @@ import { labelEntryData } from '../catalog/data-label.ts';
 import { describeEntryDestination } from '../catalog/destination.ts';
 import { isBuiltIn, withEntry } from '../catalog/find.ts';
 import { findInstalledEntry } from '../catalog/installed.ts';
+import { withListedOptions } from '../catalog/listed-options.ts';
 import { type EntryChoices, type PreparedEntry, prepareEntry } from '../catalog/prepare.ts';
 import { recordPasswords } from '../catalog/recorded-passwords.ts';
 import { recordStartSizes } from '../catalog/start-output.ts';
@@ -165,8 +166,22 @@ interface AddEntryOptions extends DeployOptions {
   confirm?: (entry: PreparedEntry) => Promise<void>;
 }
 
-/** Adds an entry of the catalog while holding its lock. */
-export async function addEntry(
+/** Adds an entry of the catalog. One of devcluster.yml loses the options that were deleted there. */
+export function addEntry(
+  context: OperationContext,
+  destination: Destination,
+  text: string,
+  options: AddEntryOptions,
+): Promise<{ id: string; deployed: Deployed }> {
+  const { wish } = options;
+  if (!wish?.isConfigured) return addWithLock(context, destination, text, options);
+  const names = (wish.settings ?? []).map((setting) => setting.split('=')[0]!);
+  return withListedOptions(context.env, { cluster: destination.name, entry: text, names }, (earlierOptions) =>
+    addWithLock(context, destination, text, { ...options, wish: { ...wish, earlierOptions } }),
+  );
+}
+
+async function addWithLock(
   context: OperationContext,
   destination: Destination,
   text: string,

@@ -39,12 +39,7 @@ export async function addEntries(
     const add = () =>
       addOne(context, destination, entry, {
         ...entryOptions,
-        wish: {
-          settings,
-          takenPorts,
-          isConfigured: true,
-          earlierOptions: destination.cluster?.record.earlierEntryOptions?.[entry],
-        },
+        wish: { settings, takenPorts, isConfigured: true },
         confirm,
       });
     const addition = isParallel && !isPreparedInTurn(entry, circumstances) ? add() : turn.then(add);

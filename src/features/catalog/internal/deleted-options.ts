@@ -24,7 +24,7 @@ export function sortDeletedOptions(
     ...reservedOptions,
     ...listInitialOptions(entry, runtime),
     // A local process runs the installed program, whatever `version` says.
-    ...(runtime === 'docker' ? ['version'] : []),
+    ...(runtime === 'docker' ? ['version', 'image'] : []),
     // Only a built-in server is known to take its password at each start.
     ...(isBuiltIn(entry) ? [] : ['password']),
   ];

@@ -44,6 +44,11 @@ it('gives Redis a random password in place of a deleted one, and then keeps it',
   expect((await add('redis', [], reset.app, ['password'])).app).toEqual(reset.app);
 });
 
+it("keeps MinIO's deleted image, since another one may not open its data", async () => {
+  const { options } = await add('minio', [], (await add('minio', ['image=example/minio'])).app, ['image']);
+  expect(options.image).toBe('example/minio');
+});
+
 it('keeps an option that the file never had', async () => {
   const { options } = await add('postgres', [], (await add('postgres', ['port=5433'])).app, ['mem']);
   expect(options.port).toBe(5433);

@@ -28,7 +28,7 @@ function startDeployment({ runtime = 'docker', catalog = ['postgres', 'redis'], 
   const plan = { name: 'demo', domain: 'mesos', runtime, nodes: [], endpoints: { marathon: [] } };
   const result = addEntries(
     { cwd: '/project', env: {} } as OperationContext,
-    { cluster: { plan, record: {} }, marathon: { apps: async () => apps } } as unknown as Destination,
+    { cluster: { plan }, marathon: { apps: async () => apps } } as unknown as Destination,
     catalog,
     { timeoutSeconds: 60, isParallel: parallel !== false },
     addOne,
