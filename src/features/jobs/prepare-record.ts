@@ -15,8 +15,9 @@ export interface PrepareRecord {
   hasEverStarted(): Promise<boolean>;
   /** Returns undefined unless the last run has succeeded with these commands. `at` is in milliseconds since 1970. */
   readSuccess(commands: unknown): Promise<{ state: PrepareState; at: number } | undefined>;
-  /** Returns the state of the latest success, even if a later run has failed or had other commands. */
-  readState(): Promise<PrepareState | undefined>;
+  /** The files that any run has created in the project's folder, even one that has failed. */
+  readCreatedFiles(): Promise<string[]>;
+  recordCreatedFiles(paths: readonly string[]): Promise<void>;
   recordStart(): Promise<void>;
   forgetSuccess(): Promise<void>;
   recordSuccess(commands: unknown, state: PrepareState): Promise<void>;
@@ -27,26 +28,24 @@ const recordFolderOf = ({ env }: OperationContext, { name }: Destination): strin
 
 export function openPrepareRecord(context: OperationContext, destination: Destination, app: string): PrepareRecord {
   const folder = recordFolderOf(context, destination);
-  type Part = 'started' | 'succeeded' | 'state';
+  type Part = 'started' | 'succeeded' | 'state' | 'created';
   const fileOf = (part: Part) => join(folder, part, hashJson(app));
   const write = async (part: Part, text: string) => {
     await makeFolder(join(folder, part));
     await writeFileAtomic(fileOf(part), text);
   };
-  const readState = async () => {
-    const text = await readTextIfExists(fileOf('state'));
-    return valueOr(() => JSON.parse(text ?? '') as PrepareState, undefined);
-  };
   return {
-    readState,
     hasEverStarted: async () => (await readTextIfExists(fileOf('started'))) !== undefined,
     async readSuccess(commands) {
       if ((await readTextIfExists(fileOf('succeeded'))) !== hashJson(commands)) return undefined;
-      const state = await readState();
+      const text = await readTextIfExists(fileOf('state'));
+      const state = valueOr(() => JSON.parse(text ?? '') as PrepareState, undefined);
       // A success whose state is missing or damaged doesn't count, so the jobs run again.
       if (!(state?.data && state.volumes)) return undefined;
       return { state, at: (await stat(fileOf('succeeded'))).mtimeMs };
     },
+    readCreatedFiles: async () => (await readTextIfExists(fileOf('created')))?.match(/[^\0]+/g) ?? [],
+    recordCreatedFiles: (paths) => write('created', paths.join('\0')),
     async recordStart() {
       await Promise.all([write('started', app), write('succeeded', '')]);
     },

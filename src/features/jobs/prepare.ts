@@ -195,7 +195,6 @@ async function runJobs(run: PrepareRun, step: StepHandle): Promise<Outcome> {
   const filesBefore = await inputs.readFiles();
   const state = await inputs.readState(await inputs.fetchData(), filesBefore);
   await record.recordStart();
-  const startedAt = Date.now();
   let lastLine: string | undefined;
   for (const [i, job] of jobs.entries()) {
     if (i === items.findIndex(({ onSave }) => !onSave)) {
@@ -211,23 +210,29 @@ async function runJobs(run: PrepareRun, step: StepHandle): Promise<Outcome> {
       title: [commands[i]].flat().join(' '),
       nextRun: describeNextRun(items[i]!, jobWatch !== undefined),
     };
-    lastLine =
-      (await runPrepareJob(context, destination, job, { ...options, ...texts, commandSeconds, step })) ?? lastLine;
+    const runJob = () => runPrepareJob(context, destination, job, { ...options, ...texts, commandSeconds, step });
+    lastLine = (await withCreatedFilesRecorded(run, runJob)) ?? lastLine;
   }
   settleRequest(run, 'done');
   jobWatch?.reportSuccess(id, lastLine);
   const after = filesBefore && (await inputs.readFiles());
   const finalState = after ? inputs.addOutput(state, filesBefore, after) : state;
-  const { sharedFolder } = inputs;
-  const createdFiles =
-    sharedFolder === undefined
-      ? undefined
-      : listCreatedFiles(sharedFolder, startedAt, (await record.readState())?.createdFiles);
-  await record.recordSuccess(commands, { ...finalState, createdFiles });
+  await record.recordSuccess(commands, finalState);
   options.onPrepared?.(id);
   // `deploy --watch` needn't guess at output that is recorded.
   if (after) jobWatch?.recordRun(id, { folder, before: finalState === state ? filesBefore : after, after });
   return 'done';
+}
+
+async function withCreatedFilesRecorded<T>({ inputs, record }: PrepareRun, runJob: () => Promise<T>): Promise<T> {
+  const startedAt = Date.now();
+  try {
+    return await runJob();
+  } finally {
+    const { sharedFolder } = inputs;
+    if (sharedFolder)
+      await record.recordCreatedFiles(listCreatedFiles(sharedFolder, startedAt, await record.readCreatedFiles()));
+  }
 }
 
 function createAppJobs(

@@ -6,8 +6,8 @@ import { valueOr } from '#support/errors';
 /** Both limits leave out the deepest files. */
 const [maxFolders, maxFiles] = [20_000, 1000];
 const skippedFolders = ['.git', 'node_modules'];
-/** Python and SQLite create and delete these by themselves. */
-const temporaryName = /^__pycache__$|-(journal|wal|shm)$/;
+/** Python, SQLite, editors and running apps create and delete these by themselves. */
+const temporaryName = /^(__pycache__|\.DS_Store)$|^\.?#|(-(journal|wal|shm)|\.(sw[a-p]|tmp|lock|pid|sock|log)|~)$/;
 
 /**
  * Lists the files and folders that were created since then, and those of earlier runs that are still there.
@@ -31,6 +31,6 @@ export function listCreatedFiles(root: string, sinceMs: number, earlier: readonl
   return [...created].slice(0, maxFiles);
 }
 
-export function isAnyGone(root: string, paths: readonly string[] = []): boolean {
+export function isAnyGone(root: string, paths: readonly string[]): boolean {
   return paths.some((path) => !existsSync(join(root, path)));
 }

@@ -27,8 +27,6 @@ export interface PrepareState extends DataState {
   programs?: string | undefined;
   /** If `files` includes output of the jobs, devcluster's labels of the app, which describe the files without it. */
   labelsBeforeOutput?: Record<string, unknown>;
-  /** The files that the jobs have created in the project's folder. */
-  createdFiles?: string[] | undefined;
 }
 
 export interface DataState {

@@ -4,7 +4,14 @@ import { expect, it } from 'vitest';
 import { listCreatedFiles } from '../../../../src/features/jobs/internal/created-files.ts';
 import { createRepository } from '../../cli/init-repository.ts';
 
-const names = ['var/dev.db', 'var/dev.db-wal', '__pycache__/a.pyc', 'node_modules/a/index.js', '.git/index'];
+const names = [
+  'var/dev.db',
+  'var/dev.db-wal',
+  '.web.js.swp',
+  '__pycache__/a.pyc',
+  'node_modules/a/index.js',
+  '.git/index',
+];
 const createFolder = () => createRepository(Object.fromEntries(names.map((name) => [name, ''])));
 
 it('lists new files, but none that programs create and delete by themselves, nor each of a package', async () => {
