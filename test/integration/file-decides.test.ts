@@ -17,7 +17,7 @@ function createProject(workspace: Workspace) {
 }
 
 it("fails while a secret's file is missing, unless a value is given in its place", async ({ workspace }) => {
-  const { write, configure, shell } = createProject(workspace);
+  const { folder, write, configure, shell } = createProject(workspace);
   const useFile = (file: string) => configure({ apps: ['web.json'], secrets: { KEY: { file } } });
   const deploy = async () => JSON.parse((await shell.run('deploy', '--json')).stdout).error?.code;
   const writeApp = (instances: number) =>
@@ -30,6 +30,11 @@ it("fails while a secret's file is missing, unless a value is given in its place
   expect(await deploy()).toBe('SECRET_MISSING');
   await shell.with({ input: 'by-hand' }).spawn('secret', 'set', 'KEY', '--json').json();
   expect(await deploy()).toBeUndefined();
+  write('missing.key', 'by-hand');
+  expect(await deploy()).toBeUndefined();
+  rmSync(join(folder, 'missing.key'));
+  expect(await deploy()).toBe('SECRET_MISSING');
+  await shell.with({ input: 'by-hand' }).spawn('secret', 'set', 'KEY', '--json').json();
   useFile('mistyped.key');
   expect(await deploy()).toBe('SECRET_MISSING');
   writeApp(0);
@@ -46,7 +51,11 @@ it('returns a deleted option of the catalog to its default, and keeps one of --s
   await shell.run('catalog', 'add', './queue', '--set', 'color=blue', '--json').json();
   configure({ catalog: ['./queue'] });
   await shell.run('up', '--json').json();
-  expect((await shell.spawn('exec', '/catalog/queue', '--', 'printenv', 'LOOK')).stdout).toBe('1 blue\n');
+  const readLook = async () => (await shell.spawn('exec', '/catalog/queue', '--', 'printenv', 'LOOK')).stdout;
+  expect(await readLook()).toBe('1 blue\n');
+  await shell.run('catalog', 'add', './queue', '--set', 'size=3', '--json').json();
+  await shell.run('up', '--json').json();
+  expect(await readLook()).toBe('3 blue\n');
 });
 
 it.skipIf(noGit)('runs a job again once a file that it has created is gone', async ({ workspace }) => {
@@ -57,10 +66,14 @@ it.skipIf(noGit)('runs a job again once a file that it has created is gone', asy
   mkdirSync(join(folder, 'var'));
   write('.gitignore', 'var');
   write('web.json', plainApp('/web', { cmd: 'cd {{folder}} && exec sleep 1000' }));
-  configure({ apps: ['web.json'], prepare: [{ app: '/web', run: 'test -e var/dev.db || echo tables >var/dev.db' }] });
+  configure({
+    apps: ['web.json'],
+    prepare: [{ app: '/web', run: 'test -e var/dev.db || { echo tables >var/dev.db; test -e ../mended; }' }],
+  });
   commitAndAddWorktrees(folder);
-  await shell.run('up', '--json').json();
-  expect([await hasPrepared(), await hasPrepared('--prepare')]).toEqual([false, true]);
+  expect((await shell.run('up')).stderr).toContain('Preparing /web failed');
+  write('../mended', '');
+  expect([await hasPrepared(), await hasPrepared()]).toEqual([true, false]);
   rmSync(database);
   expect([await hasPrepared(), existsSync(database)]).toEqual([true, true]);
 });

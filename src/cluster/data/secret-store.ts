@@ -15,7 +15,7 @@ export interface SecretInfo {
 }
 
 /** What is known about where a stored value has come from. */
-export interface SecretOrigin {
+interface SecretOrigin {
   /** Whether it has come from a `fallbackEnv`. */
   isFallback?: boolean | undefined;
   /** The configured `file` in whose place the user has given it. */

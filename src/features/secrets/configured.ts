@@ -43,7 +43,11 @@ export async function storeConfiguredSecrets(
     });
     if (value === undefined) continue;
     const stored = (await store.has(name)) ? await store.read(name) : undefined;
-    if (stored?.equals(value)) continue;
+    if (stored?.equals(value)) {
+      // From now on, the value is the file's, and no longer stands in for it.
+      if ('file' in source && (await store.readOrigin(name)).replacedFile !== undefined) await store.set(name, value);
+      continue;
+    }
     // The fallback may be another secret's variable, so it doesn't replace a value that the user has chosen.
     const isFallback = 'env' in source && environment.env[source.env] === undefined;
     if (isFallback && stored && !(await store.readOrigin(name)).isFallback) continue;
