@@ -1,5 +1,6 @@
 // Deploys what has changed in the project's running apps, before `run --attach` tests them. It adds and removes no app.
 import { countDesiredInstances } from '#protocols/marathon/workload';
+import { adaptCommands } from '#support/command-lines';
 import { fetchWorkloads } from '../../clients/workloads.ts';
 import type { OpenCluster } from '../../cluster/context.ts';
 import { deployPlan, planDeployment } from '../../features/deploy/deploy.ts';
@@ -46,6 +47,11 @@ async function deployApps(context: CommandContext<object>, destination: Destinat
     image: { build: 'missing' },
   });
   if (planned.changes.some(({ action }) => action.kind !== 'keep')) await assertMayStartTasks(context);
+  const keptIds = planned.batches.flatMap(({ steps }) => steps).flatMap(({ id, isKept }) => (isKept ? id : []));
+  if (keptIds.length > 0)
+    context.progress.warn(
+      adaptCommands`Another command has changed ${keptIds.join(', ')}, and the tests see that. \`devcluster deploy\` returns to your files.`,
+    );
   const options = await readDeployOptions(context, destination);
   await deployPlan(context, destination, planned, { ...options, logsInstanceChanges: false, throwsIfReplaced: true });
   return planned.changes.map(({ id }) => id);

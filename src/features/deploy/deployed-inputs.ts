@@ -8,6 +8,7 @@ import { publishIgnoredError } from '#support/ignored-errors';
 import { statePaths } from '../../runtime/paths.ts';
 import { hashJson } from '../builds/build-inputs.ts';
 import type { OperationContext } from '../context.ts';
+import type { Deployed } from '../rollout/run-deployment.ts';
 import type { AppStep, BatchRun } from './types.ts';
 
 const folderOf = ({ env }: OperationContext, cluster: string): string =>
@@ -23,7 +24,7 @@ export async function readDeployedInputs(
 }
 
 /** Records the steps' inputs once the deployment has succeeded. After a failure or a kill, a changed app has none. */
-export async function withRecordedInputs<T>(run: BatchRun, deploy: () => Promise<T>): Promise<T> {
+export async function withRecordedInputs(run: BatchRun, deploy: () => Promise<Deployed>): Promise<Deployed> {
   const { context, destination, roots, awaitedApps = roots } = run;
   if (!destination.cluster) return deploy();
   const [cluster, folder] = [destination.name, folderOf(context, destination.name)];
@@ -37,6 +38,8 @@ export async function withRecordedInputs<T>(run: BatchRun, deploy: () => Promise
   const changed = steps.filter(({ id, inputs }) => recorded.get(id) !== inputs);
   await Promise.all(changed.map(({ id }) => rm(join(folder, hashJson(id)), { force: true })));
   const result = await deploy();
+  // A deployment that another one has cancelled or replaced doesn't throw.
+  if ('state' in result && result.state === 'failed') return result;
   const write = async ({ id, inputs }: AppStep) => {
     if (inputs === undefined) return;
     await makeFolder(folder, 0o700);
