@@ -1,6 +1,7 @@
 import { isIdInGroup } from '#protocols/marathon/definition/path-id';
 import { adaptCommands, verbatim } from '#support/command-lines';
 import { DevclusterError, exitCodes } from '#support/errors';
+import { forgetListedApp } from '../../features/app-index/listed-apps.ts';
 import { readDiagnoses } from '../../features/app-state/observe.ts';
 import { describeEntryDestination, describeTargetDestination } from '../../features/catalog/destination.ts';
 import type { CatalogEntry } from '../../features/catalog/entry.ts';
@@ -15,7 +16,6 @@ import { getsRandomPassword, parseUrlLogin, randomPassword } from '../../feature
 import { prepareEntry } from '../../features/catalog/prepare.ts';
 import { catalogGroup } from '../../features/definitions/own-groups.ts';
 import { addEntry, entryTimeoutSeconds } from '../../features/deploy/add-entry.ts';
-import { forgetListedApp } from '../../features/deploy/listed-apps.ts';
 import type { Diagnosis } from '../../features/diagnosis/diagnose.ts';
 import { createSession } from '../../features/recovery/session.ts';
 import { startWithLogins, waitForUpdatedApps } from '../../features/recovery/update-logins.ts';

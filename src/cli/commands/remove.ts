@@ -2,7 +2,7 @@ import { isIdInGroup, normalizeId } from '#protocols/marathon/definition/path-id
 import { settleAll } from '#support/async/promises';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError, withOutcome } from '#support/errors';
-import { forgetListedApp } from '../../features/deploy/listed-apps.ts';
+import { forgetListedApp } from '../../features/app-index/listed-apps.ts';
 import { emptyChange } from '../../features/rollout/change.ts';
 import { planRemoval } from '../../features/rollout/removal.ts';
 import type { Deployed, DeployOptions } from '../../features/rollout/run-deployment.ts';

@@ -8,6 +8,14 @@ import { isIdInGroup } from '#protocols/marathon/definition/path-id';
 import { countDesiredInstances } from '#protocols/marathon/workload';
 import { fallBackTo } from '#support/ignored-errors';
 import { fetchWorkloads } from '../../clients/workloads.ts';
+import {
+  type AppSources,
+  catalogSource,
+  type ListedApps,
+  omitListedApps,
+  readListedApps,
+  updateListedApps,
+} from '../app-index/listed-apps.ts';
 import type { OperationContext } from '../context.ts';
 import { allApps, type Definitions } from '../definitions/definition.ts';
 import type { LocalSettings } from '../definitions/local-settings.ts';
@@ -17,14 +25,6 @@ import type { ClusterDestination, Destination } from '../targets/destination.ts'
 import { findLosses } from '../trash/notices.ts';
 import { describeOrphan, type Orphan } from './internal/orphan-text.ts';
 import { identifyItem, type ProjectListing, readProjectListing } from './internal/project-listing.ts';
-import {
-  type AppSources,
-  catalogSource,
-  type ListedApps,
-  omitListedApps,
-  readListedApps,
-  updateListedApps,
-} from './listed-apps.ts';
 
 export { adviseRemovingOrphans } from './internal/orphan-text.ts';
 

@@ -1,5 +1,5 @@
 // Remembers, in the cluster's folder, which projects have listed which apps. A label would do that too, but would restart
-// the apps. The file only serves a warning, so a failure to read or write it stops no command.
+// the apps. The file only serves a warning and spares restarts, so a failure to read or write it stops no command.
 
 import { join } from 'node:path';
 import { isIdInGroup } from '#protocols/marathon/definition/path-id';
@@ -9,9 +9,9 @@ import { withLock } from '#support/files/lock';
 import { fallBackTo, publishIgnoredError } from '#support/ignored-errors';
 import { isObject } from '#support/values/is-object';
 import { sameJson } from '#support/values/same-json';
+import type { OpenCluster } from '../../cluster/context.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import type { OperationContext } from '../context.ts';
-import type { Destination } from '../targets/destination.ts';
 
 /** For each app or pod, the real path of the file that defines it. A catalog entry has `catalogSource` instead. */
 export type AppSources = Readonly<Record<string, string>>;
@@ -25,11 +25,11 @@ type Context = Pick<OperationContext, 'env' | 'signal'>;
 
 const lockTimeoutMs = 5000;
 
-const locateFile = ({ env }: Context, cluster: string) =>
+const locateFile = ({ env }: Pick<Context, 'env'>, cluster: string) =>
   join(statePaths(env).cluster(cluster).folder, 'listed-apps.json');
 
 /** A missing or damaged file counts as empty. */
-export async function readListedApps(context: Context, cluster: string): Promise<ListedApps> {
+export async function readListedApps(context: Pick<Context, 'env'>, cluster: string): Promise<ListedApps> {
   const text = await readTextIfExists(locateFile(context, cluster)).catch(fallBackTo(undefined));
   const parsed: unknown = valueOr(() => JSON.parse(text ?? '{}'), {});
   const isIntact = (apps: unknown) => isObject(apps) && Object.values(apps).every((each) => typeof each === 'string');
@@ -63,7 +63,11 @@ export function omitListedApps(listed: ListedApps, roots: readonly string[]): Li
 }
 
 /** Records that an app, a group or an entry was added or removed by hand, so that it no longer belongs to a project. */
-export async function forgetListedApp(context: Context, { name, cluster }: Destination, id: string): Promise<void> {
+export async function forgetListedApp(
+  context: Context,
+  { name, cluster }: { name: string; cluster?: OpenCluster | undefined },
+  id: string,
+): Promise<void> {
   if (!cluster) return;
   await updateListedApps(context, name, await readListedApps(context, name), (listed) => omitListedApps(listed, [id]));
 }
