@@ -28,7 +28,7 @@ async function runSeed(workspace: Workspace, seed: number): Promise<void> {
   await runRandomSteps(drawProject(origin.folder, seed, ['folder'], `echo >> '${jobLog}'`), {
     isTarget: false,
     takeJobCount,
-    run: (args, onOutput) => runInProcess({ ...origin, onOutput }, args),
+    run: (args, onOutput) => runInProcess({ ...origin, onOutput }, ['-c', workspace.cluster, ...args]),
     fetchJson: async (path) => (await httpJson(`${url}${path}`)).json,
   });
 }

@@ -30,7 +30,7 @@ function watchProject({ onTestFinished }: TestContext, name: string, files: Reco
   };
   for (const [file, content] of Object.entries(files)) write(file, content);
   execFileSync('git', ['init', '-q', folder]);
-  const { child, ended } = workspace.with({ folder }).spawn('deploy', '--watch', ...args);
+  const { child, ended } = workspace.with({ folder, cluster: workspace.cluster }).spawn('deploy', '--watch', ...args);
   let output = '';
   for (const stream of [child.stdout!, child.stderr!]) stream.on('data', (chunk) => (output += chunk));
   onTestFinished(async () => {
