@@ -1,4 +1,4 @@
-import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, onTestFinished, vi } from 'vitest';
 import { eventually } from '../support/eventually.ts';
@@ -157,3 +157,23 @@ describe.skipIf(noGit)('the warning about outdated apps', () => {
     }
   });
 });
+
+it.skipIf(noGit)(
+  'stops replacing an app that writes its own files at each start',
+  { tags: ['release'] },
+  async ({ workspace }) => {
+    const { folder, write, run } = await startProject(workspace, {
+      'devcluster.yml': { nodes: 1, samples: false, apps: ['web/app.json'] },
+      'web/app.json': createApp('/web', 'cd {{folder}} && sh start.sh && sh dist/main.sh'),
+      'web/start.sh': 'echo $$ >>starts.log; mkdir -p dist; echo "echo $$" >dist/main.sh',
+      '.gitignore': 'dist',
+    });
+    const countStartsAfterDeploy = async () => {
+      await run('deploy');
+      return readFileSync(join(folder, 'web/starts.log'), 'utf8').trimEnd().split('\n').length;
+    };
+    for (const count of [2, 3, 3]) expect(await countStartsAfterDeploy()).toBe(count);
+    write('web/draft.js', '');
+    for (const count of [4, 4]) expect(await countStartsAfterDeploy()).toBe(count);
+  },
+);

@@ -1,5 +1,6 @@
-// Makes the same random edits in four checkouts, each with its own cluster, and deploys them in four ways.
-import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+// Makes the same random edits in four checkouts, each with its own cluster, and deploys them in four ways. Some edits are
+// made while a task starts.
+import { appendFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { prepareRerun, startTestRun } from '../../src/fixture/runners/test-run.ts';
@@ -12,8 +13,11 @@ import type { Shell } from './shell.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
 
 /** The values that an edit can change. Each is a number that only grows. */
-type Sources = Record<'code' | 'program' | 'secret' | 'variable' | 'podCode' | 'notes', number>;
+type Sources = Record<'code' | 'program' | 'secret' | 'variable' | 'podCode' | 'shared', number>;
 type Edit = keyof Sources | 'commit' | 'nothing';
+
+/** An edit. If it has a `late` one, that follows once the new task has read its files, and before it is healthy. */
+type Step = { edit: Edit; late?: undefined } | { edit: 'code' | 'podCode'; late: keyof Sources };
 
 interface Checkout {
   workspace: Workspace;
@@ -27,15 +31,18 @@ const files = {
   secret: 'key',
   variable: 'web/apps.json',
   podCode: 'pod/code',
-  notes: 'NOTES',
+  shared: 'shared/code',
 } satisfies Record<keyof Sources, string>;
+
+/** It reads a file beside the app's folder, without a path that shows that. */
+const readShared = 'cd {{folder}} && cat "$(dirname "$PWD")/shared/code"';
 
 /** /web and /shop/plain share a file, but only /web runs from its folder. */
 function writeSource({ workspace, folder }: Checkout, name: keyof Sources, value: number): void {
   const contents: Partial<Record<keyof Sources, unknown>> = {
     program: `echo ${value}`,
     variable: JSON.stringify([
-      createApp(workspace, 'web', '$(cat {{folder}}/code) $(sh {{folder}}/dist/main.sh) $KEY'),
+      createApp(workspace, 'web', `$(cat {{folder}}/code) $(sh {{folder}}/dist/main.sh) $KEY $(${readShared})`),
       { id: '/shop', apps: [createApp(workspace, 'plain', `${value} $KEY`)] },
     ]),
   };
@@ -50,13 +57,22 @@ function write(folder: string, name: string, text: string): void {
 /** Each launch adds a line to a log, with the values that the task has started from. */
 const logLaunch = ({ folder }: Workspace, name: string, values: string) => `echo ${values} >>${folder}/${name}.log`;
 
+/** A task doesn't get healthy while this file exists. */
+const locateHold = ({ folder }: Workspace) => join(folder, 'hold');
+
+function runAfterLaunch(workspace: Workspace, name: string, values: string): ReturnType<typeof sleepAfter> {
+  return sleepAfter(
+    `${logLaunch(workspace, name, values)}; while test -e ${locateHold(workspace)}; do sleep 0.05; done`,
+  );
+}
+
 function createApp(workspace: Workspace, id: string, values: string): object {
-  return { id, cpus: 0.1, mem: 16, env: { KEY: '{{secret.KEY}}' }, ...sleepAfter(logLaunch(workspace, id, values)) };
+  return { id, cpus: 0.1, mem: 16, env: { KEY: '{{secret.KEY}}' }, ...runAfterLaunch(workspace, id, values) };
 }
 
 /** The model: a launch for each change of these values, and no other. */
-function listValues({ code, program, secret, variable, podCode }: Sources): Record<string, string> {
-  return { web: `${code} ${program} ${secret}`, plain: `${variable} ${secret}`, pod: `${podCode}` };
+function listValues({ code, program, secret, variable, podCode, shared }: Sources): Record<string, string> {
+  return { web: `${code} ${program} ${secret} ${shared}`, plain: `${variable} ${secret}`, pod: `${podCode} ${shared}` };
 }
 
 async function createCheckout(sources: Sources): Promise<Checkout> {
@@ -65,7 +81,7 @@ async function createCheckout(sources: Sources): Promise<Checkout> {
   const folder = join(workspace.folder, 'project');
   const checkout = { workspace, folder, shell: workspace.with({ folder }) };
   for (const [name, value] of Object.entries(sources)) writeSource(checkout, name as keyof Sources, value);
-  const exec = { command: { shell: sleepAfter(logLaunch(workspace, 'pod', '$(cat {{folder}}/code)')).cmd } };
+  const exec = { command: { shell: runAfterLaunch(workspace, 'pod', `$(cat {{folder}}/code) $(${readShared})`).cmd } };
   const healthCheck = createContainerCheck('test -e "$MESOS_SANDBOX/ready"');
   const containers = [{ name: 'main', resources: { cpus: 0.1, mem: 16 }, exec, healthCheck }];
   write(folder, 'pod/pod.json', JSON.stringify({ id: '/pod', containers }));
@@ -121,7 +137,7 @@ function readLog({ workspace }: Checkout, name: string): string[] {
 
 async function runSeed(seed: number): Promise<void> {
   const pick = createPicker(seed);
-  const sources: Sources = { code: 0, program: 0, secret: 0, variable: 0, podCode: 0, notes: 0 };
+  const sources: Sources = { code: 0, program: 0, secret: 0, variable: 0, podCode: 0, shared: 0 };
   const launches = Object.fromEntries(Object.entries(listValues(sources)).map(([name, values]) => [name, [values]]));
   const runs = await Promise.all(
     Object.entries(ways).map(async ([way, start]) => {
@@ -130,25 +146,49 @@ async function runSeed(seed: number): Promise<void> {
     }),
   );
   // Each kind of edit comes once, in a random order.
-  const edits = [...Object.keys(sources), 'commit', 'nothing'] as Edit[];
-  const log: Edit[] = [];
-  while (edits.length > 0) {
-    const [edit] = edits.splice(edits.indexOf(pick(edits)), 1) as [Edit];
-    log.push(edit);
-    if (edit !== 'commit' && edit !== 'nothing') sources[edit]++;
+  const steps: Step[] = [
+    ...([...Object.keys(sources), 'commit', 'nothing'] as Edit[]).map((edit) => ({ edit })),
+    { edit: 'code', late: 'program' },
+    { edit: pick(['code', 'podCode'] as const), late: 'shared' },
+    pick<Step>([
+      { edit: 'code', late: 'code' },
+      { edit: 'podCode', late: 'podCode' },
+    ]),
+  ];
+  /** @returns the source's new value */
+  const advanceModel = (edited: keyof Sources) => {
+    sources[edited]++;
     for (const [name, values] of Object.entries(listValues(sources)))
       if (launches[name]!.at(-1) !== values) launches[name]!.push(values);
+    return sources[edited];
+  };
+  const log: string[] = [];
+  while (steps.length > 0) {
+    const [{ edit, late }] = steps.splice(steps.indexOf(pick(steps)), 1) as [Step];
+    log.push(late ? `${edit} and then ${late}` : edit);
+    const value = edit === 'commit' || edit === 'nothing' ? 0 : advanceModel(edit);
+    const launchesBeforeLateEdit = structuredClone(launches);
+    const lateValue = late ? advanceModel(late) : 0;
     const check = async ({ way, checkout, deploy }: (typeof runs)[number]) => {
       const context = `DEVCLUSTER_TEST_SEED=${seed}, ${way}, after ${log.join(', ')}`;
       const jobCount = readLog(checkout, 'job').length;
-      if (edit === 'commit') runGit(checkout.folder, 'commit', '--allow-empty', '-am', 'edit');
-      else if (edit !== 'nothing') writeSource(checkout, edit, sources[edit]);
-      await deploy(edit);
-      const expectLaunches = () =>
+      const expectLaunches = (expected = launches) =>
         expect(
-          Object.fromEntries(Object.keys(launches).map((name) => [name, readLog(checkout, name)])),
+          Object.fromEntries(Object.keys(expected).map((name) => [name, readLog(checkout, name)])),
           context,
-        ).toEqual(launches);
+        ).toEqual(expected);
+      if (late) writeFileSync(locateHold(checkout.workspace), '');
+      if (edit === 'commit') runGit(checkout.folder, 'commit', '--allow-empty', '-am', 'edit');
+      else if (edit !== 'nothing') writeSource(checkout, edit, value);
+      if (late) {
+        const editDuringStart = async () => {
+          await eventually(() => expectLaunches(launchesBeforeLateEdit));
+          writeSource(checkout, late, lateValue);
+          rmSync(locateHold(checkout.workspace));
+        };
+        await Promise.all([deploy(edit), editDuringStart()]);
+      }
+      await deploy(edit);
       if (way !== 'watch') expectLaunches();
       else await eventually(async () => [expectLaunches(), await expectIdle(checkout)]);
       expect(await checkout.shell.spawn('diff', '--json').json(), context).toMatchObject({ changed: false });

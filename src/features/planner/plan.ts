@@ -197,7 +197,7 @@ function listFileReasons({ current, definition, runsFromFolder, isObserved }: Co
   if (isObserved('folderUnreadable')) return [{ text: "git can't compare its files", isHidden: true }];
   if (isObserved('folderUnversioned'))
     return [{ text: 'it runs from a folder outside git, or without a commit', isHidden: true }];
-  if (!hasSameSource(current, definition)) {
+  if (!hasSameSource(current, definition) && !isObserved('onlyOutputChanged')) {
     // The commit's label misses what git overlooks, such as a file's mode.
     const isHidden = commitOf(current) === commitOf(definition);
     return [{ text: 'the folder that it runs from has changed', isHidden }];

@@ -29,6 +29,7 @@ export type Observation =
   | 'folderUnreadable'
   | 'folderUnversioned'
   | 'otherFilesStarted'
+  | 'onlyOutputChanged'
   | 'definitionCommitted'
   | 'upgradeCancelled';
 

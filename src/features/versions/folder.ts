@@ -4,9 +4,9 @@ import { sourceLabels } from '#protocols/marathon/source-labels';
 import { valueOr } from '#support/errors';
 import { fallBackTo } from '#support/ignored-errors';
 import { commitOf } from '../builds/code-version.ts';
-import { toFileLabels } from '../checkout/files-label.ts';
 import { hasCommit, readGitInfo } from '../checkout/git.ts';
 import { listAbsolutePaths } from '../checkout/named-paths.ts';
+import { labelFiles } from '../definitions/file-scope.ts';
 import { removeLiveFields } from '../definitions/live-fields.ts';
 import { labelledFolder, type SourceFolder, type StoredVersion } from './restore-plan.ts';
 
@@ -24,8 +24,8 @@ export async function findSourceFolder(app: StoredVersion, other?: StoredVersion
   const definition = app.labels?.[sourceLabels.files]?.replace(/^\S+ /, '');
   const git = await readGitInfo(path).catch(fallBackTo(undefined));
   const files = definition ? await git?.readFiles?.() : undefined;
-  const localApp = app.labels?.[sourceLabels.checkout] ? app : undefined;
-  return { path, git, labels: files && toFileLabels(files, path, definition!, localApp) };
+  const localApp = app.labels?.[sourceLabels.checkout] ? plain : undefined;
+  return { path, git, labels: files && labelFiles(files, path, definition!, localApp) };
 }
 
 /**

@@ -25,7 +25,7 @@ export interface Sequence {
   /** The steps so far, each followed by its faults. */
   log: string[];
   faults: string[];
-  /** The states of `folder/` that its app may be labelled with, or has launched tasks from since. */
+  /** The states of its files that the app of `folder/` may be labelled with, or has launched tasks from since. */
   folderStates: Set<string>;
   /** The state of git in which a deployment last created or replaced each app. */
   gitStates: Map<string, string>;
@@ -47,7 +47,10 @@ export async function runCommand<T>({ backend }: Sequence, args: string[], toler
   return JSON.parse(stdout);
 }
 
-export const readFolderState = (project: Project): string => readFile(project, 'folder/code');
+/** The app also depends on the top README, whereas the other texts are in other apps' folders. */
+export function readFolderState(project: Project): string {
+  return ['folder/code', 'README'].map((file) => readFile(project, file)).join();
+}
 
 /** Reads what runs after a command. @returns what ran before it */
 export async function refreshRunning(sequence: Sequence): Promise<Workloads> {

@@ -3,10 +3,10 @@
 import { relative } from 'node:path';
 import { sourceLabels } from '#protocols/marathon/source-labels';
 import { isObject } from '#support/values/is-object';
-import { toFileLabels } from '../../checkout/files-label.ts';
 import type { GitInfo } from '../../checkout/git-info.ts';
 import { mentionsFolder } from '../../checkout/named-paths.ts';
 import { allApps, type Definitions, mapApps } from '../definition.ts';
+import { labelFiles } from '../file-scope.ts';
 
 /** Labels every app and pod with its source and deployment time. The definition's own labels take precedence. */
 export async function labelSource(definitions: Definitions, folder: string, git: GitInfo, now: Date, isLocal = false) {
@@ -22,7 +22,7 @@ export async function labelSource(definitions: Definitions, folder: string, git:
     if (!isObject(app.labels ?? {})) return app;
     const folderLabel = mentionsFolder(folder, app) && {
       [sourceLabels.folder]: folder,
-      ...(files && toFileLabels(files, folder, relative(folder, definitions.source), isLocal ? app : undefined)),
+      ...(files && labelFiles(files, folder, relative(folder, definitions.source), isLocal ? app : undefined)),
     };
     return { ...app, labels: { ...labels, ...folderLabel, ...app.labels } };
   });

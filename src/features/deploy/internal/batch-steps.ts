@@ -71,7 +71,7 @@ export async function stopRestartedApps({ context, destination, options, steps }
 
 /** Records what the batch's new tasks have started from, before a later job can write their files. */
 export async function recordNewTasks({ context, destination, options, batch, steps }: BatchRun): Promise<void> {
-  // Under `--watch`, a compiler often writes a program while its app is starting.
+  // Under `--watch`, a write during the start is a save, and the next plan records the task.
   if (options.watch || context.signal.aborted) return;
   const isChanged = (id: string) => steps.find((each) => each.id === id)?.action.kind !== 'keep';
   const ids = allApps(batch).flatMap(({ id, definition }) =>

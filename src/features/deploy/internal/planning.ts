@@ -20,6 +20,7 @@ import { type DesiredFiles, loadDefinitions } from '../../loading/load.ts';
 import { withMaskedOutput } from '../../loading/masked-output.ts';
 import { listChangedIds, type Problems, warnOfProblems } from '../../loading/problems.ts';
 import { type SelectionOptions, type SelectionRequest, UnknownIdError } from '../../loading/selection.ts';
+import { recordPlannedApps } from '../../outdated/find.ts';
 import type { Finding } from '../../preflight/types.ts';
 import { createPlainSecretReader } from '../../secrets/cluster-secrets.ts';
 import type { Destination } from '../../targets/destination.ts';
@@ -38,6 +39,7 @@ import { isolateRejections, omitFailed } from './isolate-rejections.ts';
 import { useOwnFolders } from './own-folders.ts';
 import { listSteps, readOrderFacts } from './plan-steps.ts';
 import { checkBeforePush } from './push-images.ts';
+import { describeReadings } from './read-running.ts';
 
 export interface PlanRun {
   context: OperationContext;
@@ -254,10 +256,15 @@ export function warnInPreview({ context, destination }: PlanRun, { definitions }
 /** Records what the labels won't say, and checks what a target's images would ship. */
 export async function prepareToDeploy(
   { context, destination }: PlanRun,
-  { images }: DesiredFiles,
+  loaded: DesiredFiles,
   { plans }: Planned,
 ): Promise<void> {
-  if (!destination.cluster) for (const image of images) await checkBeforePush(context, image);
+  const { cluster } = destination;
+  const startingApps = plans.flatMap(({ id, action, definition }) =>
+    definition && action.kind !== 'keep' ? [[id, definition] as const] : [],
+  );
+  if (cluster) await recordPlannedApps(context, cluster, new Map(startingApps), describeReadings(context, loaded));
+  else for (const image of loaded.images) await checkBeforePush(context, image);
   const keptCode = plans.flatMap((plan) => plan.keptCode ?? []);
   await recordAliases(context, destination, keptCode);
   await forgetRecoveredVersions(

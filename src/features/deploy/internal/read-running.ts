@@ -15,7 +15,8 @@ import type { OperationContext } from '../../context.ts';
 import { allApps, listFolderApps, readInstanceCount } from '../../definitions/definition.ts';
 import { imagesOf, type WorkloadFields } from '../../definitions/shape.ts';
 import type { DesiredFiles } from '../../loading/load.ts';
-import { findOutdatedApps } from '../../outdated/find.ts';
+import { compareApps } from '../../outdated/find.ts';
+import type { GitReader } from '../../outdated/types.ts';
 import { selectCancelledUpgrades } from '../../planner/cancelled-upgrades.ts';
 import { isKnownToDropFields, toStoredForm } from '../../planner/dropped-fields.ts';
 import type { RunningState } from '../../planner/types.ts';
@@ -99,16 +100,28 @@ function observeFolders(
 async function observeTasks(
   context: OperationContext,
   { cluster }: Destination,
-  { definitions, imageSet }: DesiredFiles,
+  desired: DesiredFiles,
   workloads: readonly Workload[],
 ): Promise<RunningState['observations']> {
   if (!cluster) return {};
-  const ids = new Set(definitions.flatMap(allApps).map(({ id }) => id));
-  const query = { isSelected: (id: string) => ids.has(id), workloads, readGit: imageSet.git };
-  const outdated = await findOutdatedApps(context, cluster, query);
+  const ids = new Set(desired.definitions.flatMap(allApps).map(({ id }) => id));
+  const query = { isSelected: (id: string) => ids.has(id), workloads, ...describeReadings(context, desired) };
+  const compared = await compareApps(context, cluster, query);
   return {
-    otherFilesStarted: outdated.flatMap(({ app, files }) => (files.length > 0 ? app : [])),
-    secretChanged: outdated.flatMap(({ app, secrets }) => (secrets.length > 0 ? app : [])),
+    otherFilesStarted: compared.flatMap(({ app, files }) => (files.length > 0 ? app : [])),
+    onlyOutputChanged: compared.flatMap(({ app, hasOnlyOwnOutput }) => (hasOnlyOwnOutput ? app : [])),
+    secretChanged: compared.flatMap(({ app, secrets }) => (secrets.length > 0 ? app : [])),
+  };
+}
+
+/** Returns what a command has read already, for the comparison of its apps' files. */
+export function describeReadings(
+  { cwd }: OperationContext,
+  { definitions, outlines, imageSet }: DesiredFiles,
+): { readGit: GitReader; definitionFiles: string[] } {
+  return {
+    readGit: imageSet.git,
+    definitionFiles: (outlines ?? definitions).map(({ source }) => resolve(cwd, source)),
   };
 }
 

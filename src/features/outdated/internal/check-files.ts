@@ -6,18 +6,32 @@ import { publishIgnoredError } from '#support/ignored-errors';
 import type { Variables } from '#support/processes/variables';
 import { hashJson } from '../../builds/build-inputs.ts';
 import { readGitInfo } from '../../checkout/git.ts';
+import { isOutsideFolder, type ProjectPaths } from '../../definitions/file-scope.ts';
+import { removeLiveFields } from '../../definitions/live-fields.ts';
+import type { WorkloadFields } from '../../definitions/shape.ts';
 import { labelledFolder } from '../../versions/restore-plan.ts';
-import type { GitReader } from '../types.ts';
+import type { FileComparison, GitReader } from '../types.ts';
 import { type Baseline, type BaselineStore, openBaselines } from './baselines.ts';
-import { compareFiles, comparePrograms, inferStartedFiles, inferStartedPrograms, type StartedFile } from './compare.ts';
-import { listLaunches } from './launches.ts';
-import { areUntouchedSince, readFolderState } from './read-folder.ts';
+import {
+  compareFiles,
+  comparePrograms,
+  type FolderState,
+  inferStartedState,
+  type LateWrite,
+  listEditedPaths,
+  noPlannedPaths,
+  type StartedFile,
+} from './compare.ts';
+import { listLaunches, type TaskLaunch } from './launches.ts';
+import { areUntouchedSince, type FolderReading, readFolderState } from './read-folder.ts';
+
+type Task = TaskLaunch & { taskId: string };
 
 /** What the checks of one command's apps share. */
 export interface FileCheck {
   env: Variables;
   cluster: string;
-  settingsFiles: readonly string[];
+  project: ProjectPaths;
   readGit?: GitReader | undefined;
   /** The time since which this command has launched tasks. */
   launchedSince?: number;
@@ -26,40 +40,75 @@ export interface FileCheck {
 }
 
 /** Lists the files that have changed since a task of an app started, and records what its new tasks have started from. */
-export async function checkFiles(check: FileCheck, workload: Workload): Promise<string[]> {
-  const app = definitionOf(workload);
+export async function checkFiles(check: FileCheck, workload: Workload): Promise<FileComparison> {
+  const app = removeLiveFields(definitionOf(workload), { id: workload.id });
   const [path, launches] = [labelledFolder(app), listLaunches(workload)];
-  if (!path || launches.length === 0) return [];
+  if (!path || launches.length === 0) return { files: [] };
   const store = openBaselines(check.env, check.cluster, app.id);
   const stored = await store.read();
-  const findStored = (id: string | undefined) => stored.find(({ taskId }) => taskId === id);
-  const tasks = launches.filter((launch): launch is Required<typeof launch> => launch.taskId !== undefined);
-  const hasUnseenLaunch = launches.some(({ taskId }) => !findStored(taskId));
-  if (!check.readGit && !hasUnseenLaunch && (await isFolderUntouched(path, store, stored))) return [];
-  const folder = await readFolderState(app, path, await readGitOnce(check, path), check.settingsFiles);
-  if (!folder) return [];
+  const hasUnseenLaunch = launches.some((launch) => !stored.some(({ taskId }) => taskId === launch.taskId));
+  if (!check.readGit && !hasUnseenLaunch && (await isFolderUntouched(path, store, stored))) return { files: [] };
+  const folder = await readFolderState(app, path, check.project, (each) => readGitOnce(check, each));
+  if (!folder) return { files: [] };
+  if (folder.unreadCheckout) return { files: [folder.unreadCheckout] };
+  const tasks = launches.filter((launch): launch is Task => launch.taskId !== undefined);
   // Nothing shows what an app without a task has crashed with, but its repair shouldn't wait for Marathon's backoff.
-  if (tasks.length === 0) return folder.listPrograms().filter((file) => folder.hasChangedSince(file, launches[0]!.at));
+  if (tasks.length === 0) {
+    const unlabelled = new Set([...listSharedFiles(folder), ...folder.listPrograms()]);
+    return { files: [...unlabelled].filter((file) => folder.hasChangedSince(file, launches[0]!.at)) };
+  }
 
-  const deployedAt = app.labels?.[sourceLabels.time];
-  const hasNewLabels = stored.every((baseline) => (baseline.deployedAt ?? '') < (deployedAt ?? ''));
+  const { baselines, newLists } = await completeBaselines(check, { store, stored, folder }, tasks);
+  for (const { listName } of baselines.filter(({ folderHash }) => folderHash !== folder.hash)) {
+    const files = compareFiles(folder, newLists.get(listName) ?? (await store.readList(listName)));
+    if (files.length > 0) return { files };
+  }
+  return {
+    files: [...new Set(baselines.flatMap((baseline) => comparePrograms(folder, baseline.programs, baseline)))],
+    hasOnlyOwnOutput: baselines.every(({ folderHash, writes }) => folderHash === folder.hash && writes !== undefined),
+  };
+}
+
+/** Returns the baseline of each task, and stores those of the tasks that no command has seen before. */
+async function completeBaselines(
+  { launchedSince = Infinity }: FileCheck,
+  { store, stored, folder }: { store: BaselineStore; stored: readonly Baseline[]; folder: FolderReading },
+  tasks: readonly Task[],
+): Promise<{ baselines: Baseline[]; newLists: ReadonlyMap<string, StartedFile[]> }> {
+  const findStored = (task: Task) => stored.find(({ taskId }) => taskId === task.taskId);
+  const planned = tasks.every(findStored) ? noPlannedPaths : await store.readPlanned();
+  const earlierWrites = listLatestWrites(stored);
   const newLists = new Map<string, StartedFile[]>();
-  const createBaseline = (taskId: string, at: number): Baseline => {
-    const launch = { at, hasNewLabels, isByThisCommand: at >= (check.launchedSince ?? Infinity) };
-    const files = inferStartedFiles(folder, launch);
+  const createBaseline = ({ taskId, at: launchedAt, notBefore = launchedAt }: Task): Baseline => {
+    const isByThisCommand = launchedAt >= launchedSince;
+    const at = isByThisCommand ? Math.max(notBefore, launchedSince) : launchedAt;
+    const { files, programs, writes } = inferStartedState(folder, { at, isByThisCommand, earlierWrites, planned });
     const listName = hashJson(files);
     newLists.set(listName, files);
     const folderHash = files.every(([file, state]) => state === folder.files.get(file)) ? folder.hash : undefined;
-    return { taskId, at, deployedAt, folderHash, listName, programs: inferStartedPrograms(folder, launch) };
+    return { taskId, at, folderHash, listName, programs, ...(writes.length > 0 && { writes }) };
   };
-  const baselines = tasks.map(({ taskId, at }) => findStored(taskId) ?? createBaseline(taskId, at));
+  const baselines = tasks.map((task) => findStored(task) ?? createBaseline(task));
   if (newLists.size > 0) await store.write(baselines, newLists).catch(publishIgnoredError);
+  return { baselines, newLists };
+}
 
-  for (const { listName } of baselines.filter(({ folderHash }) => folderHash !== folder.hash)) {
-    const changed = compareFiles(folder, newLists.get(listName) ?? (await store.readList(listName)));
-    if (changed.length > 0) return changed;
-  }
-  return [...new Set(baselines.flatMap((baseline) => comparePrograms(folder, baseline.programs, baseline)))];
+/** Records which files an app has before its deployment, since nothing else shows that one has been removed by its end. */
+export async function recordPlannedPaths(check: FileCheck, id: string, app: WorkloadFields): Promise<void> {
+  const path = app.labels?.[sourceLabels.folder];
+  const folder = path && (await readFolderState(app, path, check.project, (each) => readGitOnce(check, each)));
+  if (!folder) return;
+  const store = openBaselines(check.env, check.cluster, id);
+  const edited = listEditedPaths(folder, listLatestWrites(await store.read()));
+  await store.writePlanned({ files: listSharedFiles(folder), programs: folder.listPrograms(), edited });
+}
+
+function listLatestWrites(baselines: readonly Baseline[]): LateWrite[] {
+  return baselines.toSorted((a, b) => a.at - b.at).at(-1)?.writes ?? [];
+}
+
+function listSharedFiles({ files }: FolderState): string[] {
+  return [...files.keys()].filter(isOutsideFolder);
 }
 
 async function isFolderUntouched(

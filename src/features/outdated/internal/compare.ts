@@ -4,17 +4,21 @@
  * Labels can't tell, since they change with an app's own logs, and stay when Marathon relaunches a task. Times can't tell
  * either, since a visit to another branch changes them. So times only serve to infer a task's baseline when a command first
  * sees that task, and contents are compared from then on.
+ *
+ * A task may have read a file before or after a write that followed its launch, so such a file counts as changed. Nothing
+ * says who has written it. It only passes for the app's own output once the same has happened at its earlier starts.
  */
 
-/** An app's folder as it is now. Paths are relative to it. */
+/** The files that an app depends on, as they are now. Paths are relative to its folder. */
 export interface FolderState {
   /** Identifies the content of each file that git doesn't ignore. */
   files: ReadonlyMap<string, string>;
-  /** Whether the app's labels describe these files, so that `deploy` sees no change. */
+  /** Whether the app's labels describe the files of its folder, so that `deploy` sees no change there. */
   matchesLabels: boolean;
   isTracked(path: string): boolean;
-  /** Whether a file is a definition or the configuration, and so no app's code. */
-  isSettings(path: string): boolean;
+  /** Whether a change of this file counts. A definition's doesn't, and neither does one of another app's files. */
+  isDependency(path: string): boolean;
+  /** Whether a file may have been written, replaced or removed. */
   hasChangedSince(path: string, time: number): boolean;
   /** Lists the files that the app runs and git ignores. */
   listPrograms(): string[];
@@ -23,41 +27,101 @@ export interface FolderState {
 }
 
 export interface Launch {
+  /** The task can't have read a file before this time. */
   at: number;
-  /** Whether the present command has launched the task. */
+  /** Whether the present command has launched the task, so that all writes since then have happened during its start. */
   isByThisCommand: boolean;
-  /** Whether no task has been seen under the app's labels or later ones, so that their deployment has launched this one. */
-  hasNewLabels: boolean;
+  /** The writes after the launch of the app's previous task. */
+  earlierWrites: readonly LateWrite[];
+  planned: PlannedPaths;
 }
+
+/** What the app had before its last deployment. It shows which files were removed before a task was seen. */
+export interface PlannedPaths {
+  /** These are outside the app's folder, where its labels don't show a removal. */
+  files: readonly string[];
+  programs: readonly string[];
+  /** The files of the previous task's late writes that have changed again since, and so outside of a start. */
+  edited: readonly string[];
+}
+
+export const noPlannedPaths: PlannedPaths = { files: [], programs: [], edited: [] };
+
+/** A file that was written after a launch, with the number of starts in a row at which the app may have written it. */
+export type LateWrite = [path: string, state: string, starts: number];
 
 /** The state is null if it is unknown. Other files are listed too, since `git add` doesn't change them. */
 export type StartedFile = [path: string, state: string | null, kind: 'source' | 'other'];
 export type StartedProgram = [path: string, hash: string | null];
 
-export function inferStartedFiles(folder: FolderState, launch: Launch): StartedFile[] {
-  const isKnown = launch.isByThisCommand || (launch.hasNewLabels && folder.matchesLabels);
-  return [...folder.files].map(([path, state]) => [
-    path,
-    isKnown || !folder.hasChangedSince(path, launch.at) ? state : null,
-    folder.isTracked(path) ? 'source' : 'other',
-  ]);
+/** What a task has started from. */
+export interface StartedState {
+  files: StartedFile[];
+  programs: StartedProgram[];
+  writes: LateWrite[];
 }
 
-/** A program that changes while a command waits for its app is that app's own output. */
-export function inferStartedPrograms(folder: FolderState, launch: Launch): StartedProgram[] {
-  const isKnown = (path: string) => launch.isByThisCommand || !folder.hasChangedSince(path, launch.at);
-  return folder.listPrograms().map((path) => [path, (isKnown(path) && folder.hashProgram(path)) || null]);
+/** After this many starts in a row that have written it, a file is the app's output. New content takes more evidence. */
+const minStarts = { sameContent: 2, newContent: 3 };
+
+/** Stands for the state of a file that is gone, and that the task may have read. */
+const removedState = 'removed';
+
+export function inferStartedState(folder: FolderState, launch: Launch): StartedState {
+  const earlierWrites = new Map(launch.earlierWrites.map((write) => [write[0], write]));
+  for (const path of launch.planned.edited) earlierWrites.delete(path);
+  const writes: LateWrite[] = [];
+  const inferState = (path: string, state: string, isTracked: boolean): string | null => {
+    if (!folder.hasChangedSince(path, launch.at)) return state;
+    const { starts, isOutput } = judgeWrite(earlierWrites.get(path), state, launch.isByThisCommand, isTracked);
+    writes.push([path, state, starts]);
+    return isOutput ? state : null;
+  };
+  const files = [...folder.files].map(([path, state]): StartedFile => {
+    const isTracked = folder.isTracked(path);
+    return [path, inferState(path, state, isTracked), isTracked ? 'source' : 'other'];
+  });
+  const removedFiles = launch.planned.files
+    .filter((path) => !folder.files.has(path) && folder.hasChangedSince(path, launch.at))
+    .map((path): StartedFile => [path, removedState, 'other']);
+  // A compiler may have deleted a program, and not yet written it again.
+  const programs = [...new Set([...folder.listPrograms(), ...launch.planned.programs])].map((path): StartedProgram => {
+    const hash = folder.hashProgram(path);
+    return [path, hash === undefined ? null : inferState(path, hash, false)];
+  });
+  return { files: [...files, ...removedFiles], programs, writes };
+}
+
+/** A write that is only seen by a later command is most likely an edit, unless it has left the same content as before. */
+function judgeWrite(
+  earlier: LateWrite | undefined,
+  state: string,
+  isDuringStart: boolean,
+  isTracked: boolean,
+): { starts: number; isOutput: boolean } {
+  const [, earlierState, earlierStarts = 0] = earlier ?? [];
+  const hasSameContent = earlierState === state;
+  const starts = isDuringStart || hasSameContent ? earlierStarts + 1 : 0;
+  const isOutput = hasSameContent ? starts >= minStarts.sameContent : !isTracked && starts >= minStarts.newContent;
+  return { starts, isOutput };
+}
+
+/** Lists the files of late writes that don't have the state of that write any more. */
+export function listEditedPaths(folder: FolderState, writes: readonly LateWrite[]): string[] {
+  return writes.flatMap(([path, state]) =>
+    (folder.files.get(path) ?? folder.hashProgram(path)) === state ? [] : path,
+  );
 }
 
 const omitModeAndSize = (state: string) => state.replace(/^\d+ \d+ /, '');
 
 /** Untracked files are often an app's own logs. They only count if the labels don't show the planner that they have changed. */
 export function compareFiles(folder: FolderState, started: readonly StartedFile[]): string[] {
-  const counts = (path: string, isTracked: boolean) => !folder.isSettings(path) && (isTracked || folder.matchesLabels);
+  const counts = (path: string, isTracked: boolean) => folder.isDependency(path) && (isTracked || folder.matchesLabels);
   const isChanged = ([path, state, kind]: StartedFile) => {
     const present = folder.files.get(path);
-    // A file of unknown state may have been added after the launch, so its removal proves nothing.
-    if (present === undefined) return state !== null && counts(path, kind === 'source');
+    // An untracked file that has come after the launch and gone again is a temporary one.
+    if (present === undefined) return kind === 'source' ? counts(path, true) : state !== null && counts(path, false);
     return counts(path, folder.isTracked(path)) && omitModeAndSize(state ?? '') !== omitModeAndSize(present);
   };
   const startedPaths = new Set(started.map(([path]) => path));
@@ -74,6 +138,7 @@ export function comparePrograms(
   launch: Pick<Launch, 'at'>,
 ): string[] {
   return started
-    .filter(([path, hash]) => folder.hasChangedSince(path, launch.at) && (folder.hashProgram(path) ?? hash) !== hash)
+    .filter(([path, hash]) => hash === null || folder.hasChangedSince(path, launch.at))
+    .filter(([path, hash]) => (folder.hashProgram(path) ?? hash) !== hash)
     .map(([path]) => path);
 }

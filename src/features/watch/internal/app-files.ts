@@ -1,4 +1,4 @@
-// Describes which files belong to each app. Everything in this file is pure.
+// Describes which files belong to each app. It reads no file's content.
 import { relative, resolve } from 'node:path';
 import { folderContains } from '#support/files/links';
 import { markerOfBuild } from '../../builds/configured-builds.ts';
@@ -7,14 +7,16 @@ import type { ImageSet } from '../../builds/images.ts';
 import { isSelected, parsePathRule } from '../../builds/path-rules.ts';
 import { mentionsFolder } from '../../checkout/named-paths.ts';
 import { allApps, type Definitions } from '../../definitions/definition.ts';
+import { findFileScope, type ProjectPaths } from '../../definitions/file-scope.ts';
 import { folderOf } from '../../definitions/local-settings.ts';
 import { imagesOf, type WorkloadDefinition } from '../../definitions/shape.ts';
 
 /** The files of one app. All paths are absolute. */
 export interface AppFiles {
   definitionFile: string;
-  /** The folder that its tasks run from. */
-  sourceFolder: string | undefined;
+  /** The folders with the files that its tasks run. */
+  sourceFolders: readonly string[];
+  isSource(file: string): boolean;
   isBuildInput(file: string): boolean;
   /** Whether the file only takes effect through a build, even in a live folder. */
   isBuildFile(file: string): boolean;
@@ -24,10 +26,14 @@ export interface AppFiles {
 
 type Builds = Pick<ImageSet, 'context' | 'local' | 'images' | 'names'>;
 
-export function listAppFiles(definitions: readonly Definitions[], builds: Builds): Map<string, AppFiles> {
+export function listAppFiles(
+  definitions: readonly Definitions[],
+  builds: Builds,
+  project: ProjectPaths,
+): Map<string, AppFiles> {
   return new Map(
     definitions.flatMap((file) =>
-      allApps(file).map(({ id, definition }) => [id, toAppFiles(file, { ...definition, id }, builds)]),
+      allApps(file).map(({ id, definition }) => [id, toAppFiles(file, { ...definition, id }, builds, project)]),
     ),
   );
 }
@@ -36,6 +42,7 @@ function toAppFiles(
   { source, sources }: Definitions,
   app: WorkloadDefinition,
   { context, local, images, names }: Builds,
+  project: ProjectPaths,
 ): AppFiles {
   const configFolder = folderOf(context, local);
   const usedImages = imagesOf(app);
@@ -53,11 +60,22 @@ function toAppFiles(
   const inputRules = items.map(({ inputs = [] }) => inputs.map(parsePathRule));
   return {
     definitionFile: resolve(context.cwd, source),
-    sourceFolder: sources && mentionsFolder(sources, app) ? sources : undefined,
+    ...(sources && mentionsFolder(sources, app) ? describeSources(app, sources, local && project) : noSources),
     isBuildFile: (file) => contexts.some((each) => isBuildFile(each, file)),
     isBuildInput: (file) =>
       contexts.some(({ folder }) => folderContains(folder, file)) ||
       inputRules.some((rules) => isSelected(rules, relative(configFolder, file))),
     mayBuildFromAnyFile: items.some(({ before, inputs }) => before !== undefined && !inputs),
   };
+}
+
+type Sources = Pick<AppFiles, 'sourceFolders' | 'isSource'>;
+
+const noSources: Sources = { sourceFolders: [], isSource: () => false };
+
+/** @param project undefined for a target, whose apps are compared by their folders' commits */
+function describeSources(app: WorkloadDefinition, folder: string, project: ProjectPaths | undefined): Sources {
+  if (!project) return { sourceFolders: [folder], isSource: (file) => folderContains(folder, file) };
+  const { checkout, includes, toName } = findFileScope(app, folder, project);
+  return { sourceFolders: checkout ? [folder, checkout] : [folder], isSource: (file) => includes(toName(file)) };
 }

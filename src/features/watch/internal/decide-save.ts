@@ -3,7 +3,6 @@
  * built, and whether its tasks are outdated. The planner then chooses what happens to them. Everything in this file is pure.
  */
 
-import { folderContains } from '#support/files/links';
 import type { AppFiles } from './app-files.ts';
 
 export interface SavedFile {
@@ -42,7 +41,7 @@ export interface WatchedApp extends AppFiles {
  * - `settings`: it is devcluster.yml, or a definition that has never been read.
  * - `buildFile`: it is the Dockerfile, .dockerignore or a dependency manifest.
  * - `live`: the app takes it from a live folder.
- * - `source`: the app's tasks run from its folder.
+ * - `source`: the app's tasks may run it.
  * - `buildInput`: the image may be built from it.
  * - `possibleInput`: a `before` without `inputs` may read it.
  */
@@ -145,7 +144,7 @@ function judgeOtherFile({ path, isSettings, liveIds, isIgnored }: SavedFile, app
     return app.condition?.kind === 'unready' ? 'buildInput' : 'live';
   }
   if (isIgnored) return 'unrelated';
-  if (app.sourceFolder !== undefined && folderContains(app.sourceFolder, path)) return 'source';
+  if (app.isSource(path)) return 'source';
   if (app.isBuildFile(path)) return 'buildFile';
   if (app.isBuildInput(path)) return 'buildInput';
   return app.mayBuildFromAnyFile ? 'possibleInput' : 'unrelated';
@@ -175,7 +174,7 @@ function decideForApp(judged: JudgedApp): AppDecision {
 }
 
 const verdictTexts: Readonly<Partial<Record<FileRole, string>>> = {
-  source: 'gets new tasks, since it runs from the folder of',
+  source: 'gets new tasks, since it may run',
   buildFile: 'is built, since its image depends on',
   buildInput: 'is built, since its image may contain',
   definition: 'is compared with its definition in',

@@ -4,7 +4,8 @@ import { isIdInGroup } from '#protocols/marathon/definition/path-id';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
 import { folderContains } from '#support/files/links';
-import { fetchDeployedDefinitions } from '../../../clients/workloads.ts';
+import { fallBackTo } from '#support/ignored-errors';
+import { fetchDeployedDefinitions, fetchWorkloads } from '../../../clients/workloads.ts';
 import type { ImageSource } from '../../builds/image.ts';
 import type { OperationContext } from '../../context.ts';
 import { allApps, type Definitions } from '../../definitions/definition.ts';
@@ -17,6 +18,7 @@ import type { PlannedChange, PlannedDeployment, PlanOptions } from '../../deploy
 import type { WatchClaim } from '../../deploy/watched-apps.ts';
 import type { FailureIsolation } from '../../loading/failure-isolation.ts';
 import { listChangedIds } from '../../loading/problems.ts';
+import { listDefinitionPaths, toProjectPaths } from '../../outdated/project-paths.ts';
 import type { Destination } from '../../targets/destination.ts';
 import type { WatchFront } from '../front.ts';
 import { type AppFiles, listAppFiles } from './app-files.ts';
@@ -45,6 +47,8 @@ export interface Planner extends WatchedSources, Pick<WatchedOutput, 'followedAp
   images: ReturnType<typeof createImageCleaner>;
   /** The files of each app. An app whose definition can't be read stays as it was last seen. */
   appFiles: Map<string, AppFiles>;
+  /** Where the cluster's apps were defined when the command began. */
+  definitionPaths?: readonly string[];
   claim: WatchClaim;
   scheduler: Scheduler;
   live: LiveState;
@@ -64,11 +68,14 @@ export async function planSave(
   const startedAt = new Date();
   const options = await front.readPlanOptions(context);
   const items = await watchConfiguredSources(front.configSources, destination, planner, options);
+  const knownPaths = (planner.definitionPaths ??= await fetchDefinitionPaths(context, destination));
   let renderedApps = new Map<string, AppFiles>();
   const isolation = createIsolation(context, scheduler, (definitions, imageSet) => {
-    watchPlannedSources(context, planner, { definitions }, startedAt);
     for (const { id } of definitions.flatMap((each) => [...each.apps, ...each.groups])) planner.followedApps.add(id);
-    renderedApps = listAppFiles(definitions, imageSet);
+    const readPaths = definitions.map(({ source }) => resolve(context.cwd, source));
+    const project = toProjectPaths([...knownPaths, ...readPaths], destination.cluster?.record.configFile);
+    renderedApps = listAppFiles(definitions, imageSet, project);
+    watchPlannedSources(context, planner, { definitions, apps: renderedApps.values() }, startedAt);
     front.output.names?.addApps([...renderedApps.keys()]);
     planner.claim.add([...renderedApps.keys()]);
     const newApps = [...renderedApps].filter(([id]) => !planner.appFiles.has(id));
@@ -124,6 +131,10 @@ export async function planSave(
     ...unknownIds,
   ]);
   return { planned: sound, plan: { plans, errors: { files: fileErrors, apps: planErrors }, unknownIds, saved } };
+}
+
+async function fetchDefinitionPaths(context: OperationContext, { cluster, marathon }: Destination): Promise<string[]> {
+  return cluster ? listDefinitionPaths(context, cluster, await fetchWorkloads(marathon).catch(fallBackTo([]))) : [];
 }
 
 /** Lists the indexes of the items of `build` that run neither their `before` nor their build. */

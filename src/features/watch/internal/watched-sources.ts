@@ -14,7 +14,6 @@ import { type ConfigSources, findFile } from '../../../config/load.ts';
 import type { Build } from '../../../config/types.ts';
 import type { ImageSource } from '../../builds/image.ts';
 import { type PathRule, parsePathRule } from '../../builds/path-rules.ts';
-import { mentionsFolder } from '../../checkout/named-paths.ts';
 import type { OperationContext } from '../../context.ts';
 import { allApps, type Definitions } from '../../definitions/definition.ts';
 import { folderOf } from '../../definitions/local-settings.ts';
@@ -22,6 +21,7 @@ import type { PlanOptions } from '../../deploy/types.ts';
 import type { DesiredFiles } from '../../loading/load.ts';
 import { listPrograms } from '../../outdated/programs.ts';
 import type { Destination } from '../../targets/destination.ts';
+import type { AppFiles } from './app-files.ts';
 import { type FileSelection, listNamedPaths, readCopies, toCopiesKey } from './watched-files.ts';
 
 export interface WatchedSources extends Pick<FileSelection, 'copies' | 'programs'> {
@@ -95,13 +95,11 @@ function listDotPaths(folder: string, { root, matches }: PathRule): string[] {
 export function watchPlannedSources(
   { cwd }: Pick<OperationContext, 'cwd'>,
   { files, definitionFiles, writableFolders }: WatchedSources,
-  { definitions }: { definitions: readonly Definitions[] },
+  { definitions, apps }: { definitions: readonly Definitions[]; apps: Iterable<Pick<AppFiles, 'sourceFolders'>> },
   since: Date,
 ): void {
-  for (const { source, sources, apps, groups } of definitions) {
-    definitionFiles.add(resolve(cwd, source));
-    if (sources && mentionsFolder(sources, [apps, groups])) writableFolders.add(sources);
-  }
+  for (const { source } of definitions) definitionFiles.add(resolve(cwd, source));
+  for (const { sourceFolders } of apps) for (const folder of sourceFolders) writableFolders.add(folder);
   files.add([...writableFolders], since);
 }
 

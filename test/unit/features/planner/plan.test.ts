@@ -165,6 +165,15 @@ it.each(['fileSaved', 'otherFilesStarted', 'secretChanged'])('keeps a scaling wh
   expect(action).toMatchObject({ kind: 'replace', instances: { before: 3, after: 3 } });
 });
 
+it('keeps an app whose folder only differs by what its tasks have written at their start', () => {
+  const withFiles = (hash: string) => ({
+    cmd: '/shop/web',
+    labels: { ...running.labels, 'devcluster.checkout': hash },
+  });
+  const plan = (observations: object) => planEdited(withFiles('a'), withFiles('b'), { observations }).action.kind;
+  expect([plan({}), plan({ onlyOutputChanged: ['/web'] })]).toEqual(['replace', 'keep']);
+});
+
 it('replaces an app without a folder for a save, as in a live folder', () => {
   const plan = planEdited({}, {}, { observations: { fileSaved: ['/web'] } });
   expect(plan).toMatchObject({ action: { kind: 'replace' }, isForSave: true });

@@ -5,6 +5,7 @@ import { untilAborted } from '#support/async/promises';
 import { DevclusterError } from '#support/errors';
 import type { Json } from '#support/values/map-strings';
 import { allApps, toDefinitions } from '../../../../src/features/definitions/definition.ts';
+import { noProjectPaths } from '../../../../src/features/definitions/file-scope.ts';
 import type { PlannedDeployment } from '../../../../src/features/deploy/types.ts';
 import type { AppProgress } from '../../../../src/features/rollout/app-progress.ts';
 import type { Deployed } from '../../../../src/features/rollout/run-deployment.ts';
@@ -103,7 +104,7 @@ function startWatch(project: Project, { local = {}, jobOf = '' } = {}) {
   const save = (files: string[], changed: Project = {}, unplanned: string[] = []) => {
     const saved = decideSave(
       files.map((name) => ({ path: `/p/${name}`, name, isSettings: false, liveIds: [], isIgnored: false })),
-      listAppFiles(read(), builds),
+      listAppFiles(read(), builds, noProjectPaths),
     );
     Object.assign(project, changed);
     scheduler.dispatch({ kind: 'saved', saved });

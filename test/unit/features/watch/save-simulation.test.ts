@@ -5,6 +5,7 @@ import { setImmediate } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { untilAborted } from '#support/async/promises';
 import { DevclusterError } from '#support/errors';
+import { folderContains } from '#support/files/links';
 import { allApps, toDefinitions } from '../../../../src/features/definitions/definition.ts';
 import type { WorkloadDefinition } from '../../../../src/features/definitions/shape.ts';
 import type { PlannedDeployment } from '../../../../src/features/deploy/types.ts';
@@ -50,7 +51,8 @@ interface World {
 const findDefinition = (id: string) => `/definitions/${files.findIndex((file) => file.includes(id))}`;
 const toAppFiles = (id: string): AppFiles => ({
   definitionFile: findDefinition(id),
-  sourceFolder: `/sources${id}`,
+  sourceFolders: [`/sources${id}`],
+  isSource: (file) => folderContains(`/sources${id}`, file),
   isBuildInput: () => false,
   isBuildFile: () => false,
   mayBuildFromAnyFile: false,

@@ -21,7 +21,8 @@ const conditions = {
 
 const builtFrom = (folder: string, fields: Partial<WatchedApp> = {}): WatchedApp => ({
   definitionFile: `${folder}.json`,
-  sourceFolder: undefined,
+  sourceFolders: [],
+  isSource: () => false,
   isBuildInput: (file) => file.startsWith(`${folder}/`),
   isBuildFile: (file) => isBuildFile({ folder, dockerfile: `${folder}/Dockerfile` }, file),
   mayBuildFromAnyFile: false,
@@ -119,7 +120,12 @@ function createRandomSave(seed: number) {
       definitionFile: `/p/${pick(['a', 'b'])}.json`,
       liveBuild: kind === 'live' ? folders.indexOf(folder) : undefined,
       mayBuildFromAnyFile: kind !== 'source' && pick([false, false, true]),
-      ...(kind === 'source' && { sourceFolder: `/p/${folder}`, isBuildInput: () => false, isBuildFile: () => false }),
+      ...(kind === 'source' && {
+        sourceFolders: [`/p/${folder}`],
+        isSource: (file) => file.startsWith(`/p/${folder}/`),
+        isBuildInput: () => false,
+        isBuildFile: () => false,
+      }),
     };
     return [id, builtFrom(`/p/${folder}`, fields), folder];
   });
@@ -148,7 +154,7 @@ it('never leaves an app unchanged after a save of its input without a reason tha
       if (own.length === 0 && !files.some(({ path }) => path === app.definitionFile)) continue;
       outcomes.add(`${tasks} ${builds}`);
       expect(reason?.text, context).toContain(id);
-      if (app.sourceFolder && own.length > 0) expect(tasks, context).toBe('outdated');
+      if (app.sourceFolders.length > 0 && own.length > 0) expect(tasks, context).toBe('outdated');
       // Only a new image has a file that isn't mounted, and a built app is always compared with what runs.
       else if (!own.every(isMounted) || own.length === 0) expect([builds, runsJobs], context).toEqual([true, true]);
       else if (!builds && tasks !== 'outdated') expect(reason?.level, context).toMatch(/note|warn/);

@@ -1,6 +1,9 @@
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import type { PlannedDeployment } from '../../../../../src/features/deploy/types.ts';
+import type { OperationContext } from '../../../../../src/features/context.ts';
+import type { Definitions } from '../../../../../src/features/definitions/definition.ts';
+import { noProjectPaths } from '../../../../../src/features/definitions/file-scope.ts';
+import { listAppFiles } from '../../../../../src/features/watch/internal/app-files.ts';
 import {
   resolveDefinitionPaths,
   type WatchedSources,
@@ -36,8 +39,10 @@ async function watchSettings(settings: object) {
 
 function watchPlan(definitions: object) {
   const sources = createSources();
-  const planned = { definitions: [{ source: 'web.json', sources: cwd, apps: [], groups: [], ...definitions }] };
-  watchPlannedSources(context, sources, planned as unknown as PlannedDeployment, new Date());
+  const files: Definitions[] = [{ source: 'web.json', sources: cwd, apps: [], groups: [], ...definitions }];
+  const builds = { context: context as OperationContext, local: { apps: [] }, images: [], names: new Map() };
+  const apps = listAppFiles(files, builds, noProjectPaths).values();
+  watchPlannedSources(context, sources, { definitions: files, apps }, new Date());
   return sources;
 }
 
