@@ -116,7 +116,7 @@ export async function prepareEntry(
   };
 }
 
-/** @returns the deleted options that return to their defaults, and a note about the others */
+/** @returns the deleted options that return to their defaults, and notes about all of them */
 function planDeletions(
   entry: CatalogEntry,
   installed: InstalledEntry | undefined,
@@ -129,8 +129,11 @@ function planDeletions(
   const values = fixed.map((name) =>
     name === 'password' ? 'its `password`' : `\`${name}: ${installed.options[name]}\``,
   );
-  const note = `${installed.id} keeps ${values.join(' and ')}, which devcluster.yml no longer sets, since its data depends on that. A new cluster gets the default.`;
-  return { reset, notes: fixed.length > 0 ? [note] : [] };
+  const keptNote = `${installed.id} keeps ${values.join(' and ')}, which devcluster.yml no longer sets, since its data depends on that. A new cluster gets the default.`;
+  const resetNotes = reset.map(
+    (name) => `\`${name}\` of ${installed.id} returns to its default, since devcluster.yml no longer sets it.`,
+  );
+  return { reset, notes: fixed.length > 0 ? [...resetNotes, keptNote] : resetNotes };
 }
 
 /** Returns the option and the labels that store the entry's password. */

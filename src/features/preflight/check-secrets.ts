@@ -43,7 +43,7 @@ async function assertSecretsAvailable(
   if (!cluster) return assertTargetResolvesSecrets(destination, firstReference.where);
   checkEngines(context, cluster.plan, definitions);
   const configured = (await destination.secretSources?.()) ?? { sources: {}, folder: context.cwd };
-  const { store, problems, stale } = await storeSecrets(context, cluster, configured);
+  const { store, sources, problems, stale } = await storeSecrets(context, cluster, configured);
   const messagesByMissingName = new Map<string, string>();
   for (const file of definitions)
     for (const [name, at] of file.secrets) {
@@ -58,8 +58,11 @@ async function assertSecretsAvailable(
   const commands = names.map((name) => adaptCommands`\`devcluster secret set ${name}\``).join(', ');
   // `run` and the library have no `secretSources`; `secret set` would change another cluster than their temporary one.
   const advice = destination.secretSources ? `Set it with ${commands}, or name` : 'Name';
+  const hasFiles = names.every((name) => 'file' in (sources[secretPath(name)] ?? {}));
   throw new DevclusterError('usage', 'SECRET_MISSING', [...messagesByMissingName.values(), ...problems].join('\n'), {
-    hint: `${advice} where it is under \`secrets\` in ${nameSettings()}.`,
+    hint: hasFiles
+      ? `Correct \`file\` under \`secrets\` in ${nameSettings()}. If you don't have that file, give a value in its place with ${commands}.`
+      : `${advice} where it is under \`secrets\` in ${nameSettings()}.`,
     details: { secrets: names },
   });
 }

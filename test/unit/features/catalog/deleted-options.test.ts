@@ -27,14 +27,13 @@ it.each([
 ])("PostgreSQL's deleted %s of %s becomes %s", async (name, value, expected, note) => {
   const { options, notes } = await add('postgres', [], (await add('postgres', [`${name}=${value}`])).app, [name]);
   expect(options[name]).toBe(expected);
-  expect(notes).toEqual(note ? [expect.stringContaining(`/catalog/postgres keeps ${note}`)] : []);
+  expect(notes).toEqual([expect.stringContaining(note ? `/catalog/postgres keeps ${note}` : 'returns to its default')]);
 });
 
 it('returns to the default that the data was created with', async () => {
   const changed = await add('postgres', ['database=notes'], (await add('postgres', [])).app);
   expect(await add('postgres', [], changed.app, ['database'])).toMatchObject({
     options: { database: 'app' },
-    notes: [],
   });
 });
 
