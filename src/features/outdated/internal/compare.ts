@@ -71,9 +71,9 @@ export function inferStartedState(folder: FolderState, launch: Launch): StartedS
   const earlierWrites = new Map(launch.earlierWrites.map((write) => [write[0], write]));
   for (const path of launch.planned.edited) earlierWrites.delete(path);
   const writes: LateWrite[] = [];
-  const inferState = (path: string, state: string, isTracked: boolean): string | null => {
+  const inferState = (path: string, state: string, isCode: boolean): string | null => {
     if (!folder.hasChangedSince(path, launch.at)) return state;
-    const { starts, isOutput } = judgeWrite(earlierWrites.get(path), state, launch.isByThisCommand, isTracked);
+    const { starts, isOutput } = judgeWrite(earlierWrites.get(path), state, launch.isByThisCommand, isCode);
     writes.push([path, state, starts]);
     return isOutput ? state : null;
   };
@@ -87,22 +87,25 @@ export function inferStartedState(folder: FolderState, launch: Launch): StartedS
   // A compiler may have deleted a program, and not yet written it again.
   const programs = [...new Set([...folder.listPrograms(), ...launch.planned.programs])].map((path): StartedProgram => {
     const hash = folder.hashProgram(path);
-    return [path, hash === undefined ? null : inferState(path, hash, false)];
+    return [path, hash === undefined ? null : inferState(path, hash, true)];
   });
   return { files: [...files, ...removedFiles], programs, writes };
 }
 
-/** A write that is only seen by a later command is most likely an edit, unless it has left the same content as before. */
+/**
+ * A write that is only seen by a later command is most likely an edit, unless it has left the same content as before.
+ * @param isCode whether it is a tracked file or a program, whose new content never passes for the app's own output
+ */
 function judgeWrite(
   earlier: LateWrite | undefined,
   state: string,
   isDuringStart: boolean,
-  isTracked: boolean,
+  isCode: boolean,
 ): { starts: number; isOutput: boolean } {
   const [, earlierState, earlierStarts = 0] = earlier ?? [];
   const hasSameContent = earlierState === state;
   const starts = isDuringStart || hasSameContent ? earlierStarts + 1 : 0;
-  const isOutput = hasSameContent ? starts >= minStarts.sameContent : !isTracked && starts >= minStarts.newContent;
+  const isOutput = hasSameContent ? starts >= minStarts.sameContent : !isCode && starts >= minStarts.newContent;
   return { starts, isOutput };
 }
 

@@ -178,7 +178,7 @@ describe.skipIf(noGit)('a write while a task starts', () => {
   it.each([
     ['echo 1 >dist/main.js', [1, 0, 0, 0]],
     ['touch rates.json', [1, 0, 0, 0]],
-    ['echo >>dist/main.js', [1, 1, 0, 0]],
+    ['echo >>dist/main.js', [1, 1, 1, 1]],
     ['echo >>../app.log', [1, 1, 0, 0]],
     ['echo >>../shared/prices.js', [1, 1, 1, 1]],
   ])('by `%s` at each start leaves %j files in doubt', async (line, counts) => {
