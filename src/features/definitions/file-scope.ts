@@ -41,28 +41,39 @@ export const toListedPath = (file: string): string => join(toRealPath(dirname(fi
 export function findFileScope(app: WorkloadFields, folder: string, project: ProjectPaths, files?: FileList): FileScope {
   const realFolder = toRealPath(folder);
   const toName = (path: string) => relative(folderContains(folder, path) ? folder : realFolder, path);
-  if (imagesOf(app).length >= (app.containers?.length ?? 1)) {
-    const mounts = listMounts(app as RawDefinition).flatMap(({ kind, source }) => (kind === 'hostPath' ? source : []));
-    const paths = [...mounts, ...mounts.map(toRealPath)];
-    const isAllMounted = paths.some((path) => folderContains(path, folder) || folderContains(path, realFolder));
-    const names = isAllMounted ? [] : paths.map(toName).filter((name) => !isOutsideFolder(name));
-    return { checkout: undefined, includes: selectMounted(names, files), toName };
-  }
   const checkout = findCheckout(folder).folder;
-  const otherFolders = project.appFolders.filter((other) => !folderContains(other, realFolder));
-  const excepted = new Set([...project.settingsFiles, ...otherFolders].map(toName));
   const aboveCheckout = `${relative(realFolder, dirname(checkout))}/`;
-  return {
-    checkout: checkout === realFolder ? undefined : checkout,
-    includes: (name) => !isOutsideFolder(name) || !(name.startsWith(aboveCheckout) || isAtOrBelow(excepted, name)),
-    toName,
+  const createScope = (isOwn: FileScope['includes'], roots: readonly string[], excepted: readonly string[]) => {
+    const [exceptedNames, isWhole] = [new Set(excepted.map(toName)), roots.includes(checkout)];
+    const isInRoots = (name: string) => isWhole || roots.some((root) => folderContains(root, join(realFolder, name)));
+    const isShared = (name: string) =>
+      !name.startsWith(aboveCheckout) && !isAtOrBelow(exceptedNames, name) && isInRoots(name);
+    return {
+      checkout: roots.some((root) => !folderContains(realFolder, root)) ? checkout : undefined,
+      includes: (name: string) => (isOutsideFolder(name) ? isShared(name) : isOwn(name)),
+      toName,
+    };
   };
+  if (imagesOf(app).length < (app.containers?.length ?? 1)) {
+    const otherFolders = project.appFolders.filter((other) => !folderContains(other, realFolder));
+    return createScope(() => true, [checkout], [...project.settingsFiles, ...otherFolders]);
+  }
+  const mounts = listMounts(app as RawDefinition).flatMap(({ kind, source }) => (kind === 'hostPath' ? source : []));
+  const paths = [...mounts, ...mounts.map(toRealPath)];
+  const isAllMounted = paths.some((path) => folderContains(path, folder) || folderContains(path, realFolder));
+  const names = isAllMounted ? [] : paths.map(toName).filter((name) => !isOutsideFolder(name));
+  const roots = paths.map((path) => (folderContains(path, checkout) ? checkout : path));
+  return createScope(
+    selectMounted(names, files),
+    roots.filter((path) => folderContains(checkout, path)),
+    project.settingsFiles,
+  );
 }
 
 /** If git lists no file of a mount, that may be a compiler's output, which only the rest of the folder shows changes of. */
 function selectMounted(mounts: readonly string[], files: FileList | undefined): FileScope['includes'] {
   const isListed = (mount: string) => files?.some(([name]) => folderContains(mount, name)) ?? true;
-  if (mounts.length === 0 || !mounts.every(isListed)) return (name) => !isOutsideFolder(name);
+  if (mounts.length === 0 || !mounts.every(isListed)) return () => true;
   const names = new Set(mounts);
   return (name) => isAtOrBelow(names, name);
 }

@@ -56,12 +56,24 @@ describe('a container', () => {
       ['src/main.js', 'nginx.conf'],
     ],
     [['.'], names],
-    [['..', 'src'], names],
     [['src', 'ignored-output'], names],
   ])('that mounts %j depends on %j', (paths, expected) => {
     const { checkout, includes } = findFileScope(mount(...paths), folder, noProjectPaths, files);
     expect([...names, '../../shared/prices.js'].filter(includes)).toEqual(expected);
     expect(checkout).toBeUndefined();
+  });
+
+  it.each([
+    [
+      ['src', '../../shared'],
+      ['src/main.js', '../../shared/prices.js'],
+    ],
+    [['..'], [...names, '../api/main.js']],
+    [['../../..'], [...names, '../../shared/prices.js', '../api/main.js']],
+  ])('that mounts %j from beside its folder depends on %j', (paths, expected) => {
+    const { checkout, includes } = findFileScope(mount(...paths), folder, project, files);
+    const outside = ['../../shared/prices.js', '../api/main.js', '../api/app.json', '../../../other/main.js'];
+    expect([checkout, [...names, ...outside].filter(includes)]).toEqual([root, expected]);
   });
 
   it('keeps its labels when a file changes that it does not mount', () => {
