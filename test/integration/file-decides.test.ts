@@ -78,3 +78,14 @@ it.skipIf(noGit)('runs a job again once a file that it has created is gone', asy
   rmSync(database);
   expect([await hasPrepared(), existsSync(database)]).toEqual([true, true]);
 });
+
+it.skipIf(noGit)('runs a job once more if a file was changed and restored while it ran', async ({ workspace }) => {
+  const { folder, write, configure, shell } = createProject(workspace);
+  const hasPrepared = async () => (await shell.run('deploy')).stderr.includes('✔ prepare');
+  write('1.sql', 'present');
+  write('web.json', plainApp('/web', { cmd: 'cd {{folder}} && exec sleep 1000' }));
+  configure({ apps: ['web.json'], prepare: [{ app: '/web', run: 'printf earlier >1.sql; printf present >1.sql' }] });
+  commitAndAddWorktrees(folder);
+  await shell.run('up', '--json').json();
+  expect([await hasPrepared(), await hasPrepared()]).toEqual([true, false]);
+});

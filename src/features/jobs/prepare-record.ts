@@ -11,13 +11,15 @@ import type { OperationContext } from '../context.ts';
 import type { Destination } from '../targets/destination.ts';
 import type { PrepareState } from './internal/prepare-state.ts';
 
+/** Any run has `created` these in the project's folder, even one that has failed. The last one has seen these `touched`. */
+type FileKind = 'created' | 'touched';
+
 export interface PrepareRecord {
   hasEverStarted(): Promise<boolean>;
   /** Returns undefined unless the last run has succeeded with these commands. `at` is in milliseconds since 1970. */
   readSuccess(commands: unknown): Promise<{ state: PrepareState; at: number } | undefined>;
-  /** The files that any run has created in the project's folder, even one that has failed. */
-  readCreatedFiles(): Promise<string[]>;
-  recordCreatedFiles(paths: readonly string[]): Promise<void>;
+  readFiles(kind: FileKind): Promise<string[]>;
+  recordFiles(kind: FileKind, paths: readonly string[]): Promise<void>;
   recordStart(): Promise<void>;
   forgetSuccess(): Promise<void>;
   recordSuccess(commands: unknown, state: PrepareState): Promise<void>;
@@ -28,7 +30,7 @@ const recordFolderOf = ({ env }: OperationContext, { name }: Destination): strin
 
 export function openPrepareRecord(context: OperationContext, destination: Destination, app: string): PrepareRecord {
   const folder = recordFolderOf(context, destination);
-  type Part = 'started' | 'succeeded' | 'state' | 'created';
+  type Part = 'started' | 'succeeded' | 'state' | FileKind;
   const fileOf = (part: Part) => join(folder, part, hashJson(app));
   const write = async (part: Part, text: string) => {
     await makeFolder(join(folder, part));
@@ -44,8 +46,8 @@ export function openPrepareRecord(context: OperationContext, destination: Destin
       if (!(state?.data && state.volumes)) return undefined;
       return { state, at: (await stat(fileOf('succeeded'))).mtimeMs };
     },
-    readCreatedFiles: async () => (await readTextIfExists(fileOf('created')))?.match(/[^\0]+/g) ?? [],
-    recordCreatedFiles: (paths) => write('created', paths.join('\0')),
+    readFiles: async (kind) => (await readTextIfExists(fileOf(kind)))?.match(/[^\0]+/g) ?? [],
+    recordFiles: (kind, paths) => write(kind, paths.join('\0')),
     async recordStart() {
       await Promise.all([write('started', app), write('succeeded', '')]);
     },

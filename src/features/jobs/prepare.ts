@@ -21,7 +21,7 @@ import { withAppLock } from '../targets/app-lock.ts';
 import type { ClusterDestination } from '../targets/destination.ts';
 import { type AppJob, createAppJob } from './app-job.ts';
 import { assertNoOutsideDatabase } from './database-guard.ts';
-import { listCreatedFiles } from './internal/created-files.ts';
+import { listCreatedFiles, listTouchedFiles } from './internal/created-files.ts';
 import type { FileStates } from './internal/job-written-files.ts';
 import { waitForOrphanedJobs } from './internal/orphaned-jobs.ts';
 import { isDue } from './internal/prepare-due.ts';
@@ -195,6 +195,7 @@ async function runJobs(run: PrepareRun, step: StepHandle): Promise<Outcome> {
   const filesBefore = await inputs.readFiles();
   const state = await inputs.readState(await inputs.fetchData(), filesBefore);
   await record.recordStart();
+  const startedAt = Date.now();
   let lastLine: string | undefined;
   for (const [i, job] of jobs.entries()) {
     if (i === items.findIndex(({ onSave }) => !onSave)) {
@@ -217,11 +218,23 @@ async function runJobs(run: PrepareRun, step: StepHandle): Promise<Outcome> {
   jobWatch?.reportSuccess(id, lastLine);
   const after = filesBefore && (await inputs.readFiles());
   const finalState = after ? inputs.addOutput(state, filesBefore, after) : state;
-  await record.recordSuccess(commands, finalState);
+  const isInDoubt = after && (await mayHaveReadOtherFiles(run, after, startedAt));
+  await record.recordSuccess(commands, isInDoubt ? { ...finalState, files: 'unknown' } : finalState);
   options.onPrepared?.(id);
   // `deploy --watch` needn't guess at output that is recorded.
   if (after) jobWatch?.recordRun(id, { folder, before: finalState === state ? filesBefore : after, after });
   return 'done';
+}
+
+/** A file that is written during two runs in a row is the jobs' own output, such as a dump of the schema. */
+async function mayHaveReadOtherFiles(
+  { folder, record }: PrepareRun,
+  files: FileStates,
+  startedAt: number,
+): Promise<boolean> {
+  const [touched, earlier] = [listTouchedFiles(folder, files.keys(), startedAt), await record.readFiles('touched')];
+  await record.recordFiles('touched', touched);
+  return touched.some((path) => !earlier.includes(path));
 }
 
 async function withCreatedFilesRecorded<T>({ inputs, record }: PrepareRun, runJob: () => Promise<T>): Promise<T> {
@@ -231,7 +244,7 @@ async function withCreatedFilesRecorded<T>({ inputs, record }: PrepareRun, runJo
   } finally {
     const { sharedFolder } = inputs;
     if (sharedFolder)
-      await record.recordCreatedFiles(listCreatedFiles(sharedFolder, startedAt, await record.readCreatedFiles()));
+      await record.recordFiles('created', listCreatedFiles(sharedFolder, startedAt, await record.readFiles('created')));
   }
 }
 

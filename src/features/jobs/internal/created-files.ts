@@ -2,12 +2,15 @@
 import { existsSync, lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { valueOr } from '#support/errors';
+import { withoutIgnoreMatches } from '../../checkout/ignored.ts';
 
 /** Both limits leave out the deepest files. */
 const [maxFolders, maxFiles] = [20_000, 1000];
 const skippedFolders = ['.git', 'node_modules'];
 /** Python, SQLite, editors and running apps create and delete these by themselves. */
 const temporaryName = /^(__pycache__|\.DS_Store)$|^\.?#|(-(journal|wal|shm)|\.(sw[a-p]|tmp|lock|pid|sock|log)|~)$/;
+/** A migration doesn't write to a database that is up to date, although an earlier cluster's job has created it. */
+const databaseName = /\.(db|sqlite3?)$/;
 
 /**
  * Lists the files and folders that were created since then, and those of earlier runs that are still there.
@@ -23,7 +26,8 @@ export function listCreatedFiles(root: string, sinceMs: number, earlier: readonl
     for (const entry of valueOr(() => readdirSync(join(root, folder), { withFileTypes: true }), [])) {
       if (temporaryName.test(entry.name)) continue;
       const path = join(folder, entry.name);
-      if (hasNews && (readStats(path)?.birthtimeMs ?? 0) >= sinceMs && existsSync(join(root, path))) created.add(path);
+      const isNew = hasNews && (readStats(path)?.birthtimeMs ?? 0) >= sinceMs;
+      if ((isNew || databaseName.test(entry.name)) && existsSync(join(root, path))) created.add(path);
       if (entry.isDirectory() && !skippedFolders.includes(entry.name) && folders.length < maxFolders)
         folders.push(path);
     }
@@ -33,4 +37,10 @@ export function listCreatedFiles(root: string, sinceMs: number, earlier: readonl
 
 export function isAnyGone(root: string, paths: readonly string[]): boolean {
   return paths.some((path) => !existsSync(join(root, path)));
+}
+
+/** Lists the files that were written since then, even if they have their former content again, as after a `git stash`. */
+export function listTouchedFiles(root: string, paths: Iterable<string>, sinceMs: number): string[] {
+  const isTouched = (path: string) => valueOr(() => lstatSync(join(root, path)).ctimeMs >= sinceMs, false);
+  return withoutIgnoreMatches([...paths].filter(isTouched).map((path) => join(root, path)));
 }

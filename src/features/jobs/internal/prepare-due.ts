@@ -18,7 +18,7 @@ export async function isDue(
 ): Promise<boolean> {
   const success = await record.readSuccess(commands);
   if (!success) return true;
-  if (inputs.sharedFolder && isAnyGone(inputs.sharedFolder, await record.readCreatedFiles())) return true;
+  if (inputs.sharedFolder && isAnyGone(inputs.sharedFolder, await record.readFiles('created'))) return true;
   const files = await inputs.readFiles();
   const present = await inputs.readState(await inputs.fetchData(), files);
   // The new tag of an unchanged image doesn't count for an app that won't get it.

@@ -5,8 +5,9 @@ import { listCreatedFiles } from '../../../../src/features/jobs/internal/created
 import { createRepository } from '../../cli/init-repository.ts';
 
 const names = [
-  'var/dev.db',
-  'var/dev.db-wal',
+  'old.sqlite3',
+  'var/rows',
+  'var/rows-wal',
   '.web.js.swp',
   '__pycache__/a.pyc',
   'node_modules/a/index.js',
@@ -16,11 +17,11 @@ const createFolder = () => createRepository(Object.fromEntries(names.map((name) 
 
 it('lists new files, but none that programs create and delete by themselves, nor each of a package', async () => {
   const folder = await createFolder();
-  expect(listCreatedFiles(folder, 1).sort()).toEqual(['.git', 'node_modules', 'var', 'var/dev.db']);
+  expect(listCreatedFiles(folder, 1).sort()).toEqual(['.git', 'node_modules', 'old.sqlite3', 'var', 'var/rows']);
 });
 
-it("lists an older file only if an earlier run has created it, and it's still there", async () => {
+it("lists an older file only if it's a database, or an earlier run has created it", async () => {
   const folder = await createFolder();
   const afterAll = statSync(join(folder, names.at(-1)!)).ctimeMs + 1;
-  expect(listCreatedFiles(folder, afterAll, ['var/dev.db', 'var/gone'])).toEqual(['var/dev.db']);
+  expect(listCreatedFiles(folder, afterAll, ['var/rows', 'var/gone'])).toEqual(['var/rows', 'old.sqlite3']);
 });
