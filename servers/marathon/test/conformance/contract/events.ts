@@ -16,7 +16,10 @@ async function live({ ask, run, fresh, events, deployed }: World): Promise<strin
   const server = createServer((_request, response) => response.writeHead(status).end());
   await new Promise<void>((resolve) => server.listen(0, '0.0.0.0', resolve));
   const { port } = server.address() as { port: number };
-  const healthChecks = [{ protocol: 'HTTP', path: '/', port, intervalSeconds: 1, maxConsecutiveFailures: 1 }];
+  // The task may only have passed an extra probe when it breaks, which leaves it its grace period.
+  const healthChecks = [
+    { protocol: 'HTTP', path: '/', port, intervalSeconds: 1, gracePeriodSeconds: 0, maxConsecutiveFailures: 1 },
+  ];
   const app = await run({ id: `${fresh()}/a`, healthChecks });
   status = 500;
   await events.next('unhealthy_instance_kill_event', (data) => data.appId === app.id);
