@@ -31,6 +31,8 @@ it.skipIf(noBrowser)(
     await page.getByText('1 of 1 healthy').first().waitFor();
     const [node] = /node-\d/.exec((await page.getByRole('row', { name: /healthy/ }).textContent())!)!;
     await createApp({ ...sleeper, id: '/unchecked' }, node);
+    // The second instance gets no node, so the app keeps its problem when the page loses the cluster.
+    await createApp({ ...sleeper, id: '/half', instances: 2 }, 'node-1', [['hostname', 'UNIQUE']]);
     await list.goto(`${url}/#/apps?search=unchecked`);
     await list.getByRole('row', { name: new RegExp(`unchecked .* running 1 of 1 .* ${node}`) }).waitFor();
     await list.getByText('running on 3 nodes').waitFor();
@@ -50,8 +52,6 @@ it.skipIf(noBrowser)(
     await page.goto(`${url}/#/apps/%2Funchecked`);
     await page.getByRole('list', { name: 'Nodes that can’t take it' }).getByText(`${node} doesn’t answer`).waitFor();
 
-    // The second instance gets no node, so the app keeps its problem when the page loses the cluster.
-    await createApp({ ...sleeper, id: '/half', instances: 2 }, 'node-1', [['hostname', 'UNIQUE']]);
     await list.goto(`${url}/#/apps/%2Fhalf/tasks`);
     await list.unrouteAll();
     await list.locator('header .condition.waiting').waitFor();
