@@ -69,7 +69,7 @@ function createProject(name: string, { definition = {}, dockerfile = 'COPY code 
   writeFileSync(join(folder, 'remote.json'), JSON.stringify({ ...app, id: remoteId, instances: 0 }));
   shell(`git init -q; printf 'out/\n.env\n' >.gitignore; echo first | tee code >out/jar; ${commit}`);
   const cache = join(own.folder, `cache-${name}`);
-  const { run } = own.with({ folder, env: { XDG_CACHE_HOME: cache } });
+  const { run } = own.with({ folder, cluster: own.cluster, env: { XDG_CACHE_HOME: cache } });
   const target = ['--target', marathons.other, '--yes'];
   const remote = ['remote.json', ...target, '--image', `${registry.host}/${own.cluster}-${name}`];
   /** @returns the warnings */
@@ -93,7 +93,7 @@ function createProject(name: string, { definition = {}, dockerfile = 'COPY code 
     async buildElsewhere(word: string) {
       const copy = folder.replace(own.folder, other.folder);
       shell(`rm -rf ${copy}; cp -r . ${copy}; echo ${word} >${copy}/out/jar`);
-      await other.with({ folder: copy }).run('deploy', '--no-wait', '--force', '--json').json();
+      await other.with({ folder: copy, cluster: other.cluster }).run('deploy', '--no-wait', '--force', '--json').json();
     },
   };
 }
