@@ -75,7 +75,7 @@ describe.skipIf(none)('random changes of a repository', () => {
     return {
       ...createRandomRepository(folder, seed, 'web'),
       folder,
-      shell: workspace.with({ folder }),
+      shell: workspace.with({ folder, cluster: workspace.cluster }),
       saveDefinition: () => writeFileSync(join(context, 'marathon.json'), app),
       /** Many steps only change git's state, and the same context always gives the same files. */
       async readExpectedFiles() {

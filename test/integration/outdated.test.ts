@@ -165,7 +165,7 @@ it.skipIf(noGit)(
     const { folder, write, run } = await startProject(workspace, {
       'devcluster.yml': { nodes: 1, samples: false, apps: ['web/app.json'] },
       'web/app.json': createApp('/web', 'cd {{folder}} && sh start.sh && sh dist/main.sh'),
-      'web/start.sh': 'echo $$ >>starts.log; mkdir -p dist; echo "echo $$" >dist/main.sh',
+      'web/start.sh': 'echo $$ >>starts.log; mkdir -p dist; echo "echo compiled" >dist/main.sh',
       '.gitignore': 'dist',
     });
     const countStartsAfterDeploy = async () => {

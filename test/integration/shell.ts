@@ -48,7 +48,7 @@ export interface Shell {
 
 interface ShellOptions {
   folder: string;
-  cluster?: string;
+  namedCluster?: string | undefined;
   environment: Readonly<Record<string, string | undefined>>;
   input?: string | undefined;
   uid?: number | undefined;
@@ -61,13 +61,13 @@ interface ShellOptions {
 }
 
 export function createShell(options: ShellOptions): Shell {
-  const toLine = (args: string[]) => (options.cluster ? ['-c', options.cluster, ...args] : args);
+  const toLine = (args: string[]) => (options.namedCluster ? ['-c', options.namedCluster, ...args] : args);
   return {
     run: (...args) =>
       options.needsProcess ? spawnCommand(options, toLine(args)) : addJson(runInProcess(options, toLine(args)), args),
     spawn: (...args) => spawnCommand(options, toLine(args)),
-    with: ({ env, ...changes }) =>
-      createShell({ ...options, ...changes, environment: { ...options.environment, ...env } }),
+    with: ({ env, cluster: namedCluster = options.namedCluster, ...changes }) =>
+      createShell({ ...options, ...changes, namedCluster, environment: { ...options.environment, ...env } }),
   };
 }
 

@@ -1,4 +1,4 @@
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync, execSync, spawnSync } from 'node:child_process';
 import {
   chmodSync,
   existsSync,
@@ -291,6 +291,7 @@ describe('`down` in a second checkout', { tags: ['release'] }, () => {
     const [first, second] = ['first', 'second'].map((name) => {
       const folder = join(workspace.folder, name);
       mkdirSync(folder);
+      execSync('git init -q && git remote add origin https://git.example.com/shop', { cwd: folder });
       writeFileSync(join(folder, 'db.json'), JSON.stringify(app));
       writeFileSync(join(folder, 'devcluster.yml'), 'nodes: 1\nsamples: false\napps: [db.json]\n');
       return workspace.with({ folder });
@@ -331,7 +332,7 @@ describe('`down` in a second checkout', { tags: ['release'] }, () => {
     expect(readVolumes(workspace)).toEqual(rows);
   });
 
-  it("keeps the three newest of its snapshots, and all of the user's", async ({ workspace }) => {
+  it("keeps all of its snapshots, and the user's", async ({ workspace }) => {
     const { first, second } = await setUp(workspace);
     await first.run('snapshot', 'save', 'down-mine', '--json').json();
     const names: string[] = [];
@@ -340,7 +341,7 @@ describe('`down` in a second checkout', { tags: ['release'] }, () => {
       fillVolumes(workspace, 'precious');
       names.unshift((await second.run('down', '--json').json<{ snapshot: string }>()).snapshot);
     }
-    expect(await listNames(workspace)).toEqual([...names.slice(0, 3), 'down-mine']);
+    expect(await listNames(workspace)).toEqual([...names, 'down-mine']);
   });
 
   it("keeps the data if it can't save a snapshot, until -c names the cluster", async ({ workspace }) => {
