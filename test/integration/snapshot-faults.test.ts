@@ -1,6 +1,8 @@
 /** @module-tag release */
 // Interrupts saves and restores by signals and lost nodes. snapshot-fault-cases.ts chooses the steps.
-import type { ChildProcess } from 'node:child_process';
+import { type ChildProcess, execSync } from 'node:child_process';
+import { copyFileSync, mkdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { httpJson } from '#support/http/client';
 import type { StatusDocument } from '../../src/cluster/status.ts';
@@ -116,11 +118,18 @@ describe('when the command is interrupted', () => {
   });
 
   it.for(['signal 1', 'journal 1', 'pack 2'])(
-    'Ctrl-C at %s of the save of `down` keeps the cluster and its apps',
+    'Ctrl-C at %s of the save of `down` in a second checkout keeps the cluster and its apps',
     async (step) => {
+      const folder = join(workspace.folder, 'second');
+      mkdirSync(folder, { recursive: true });
+      for (const file of ['devcluster.yml', 'db.json', 'pair.json'])
+        copyFileSync(join(workspace.folder, file), join(folder, file));
+      // Only projects of one repository share a cluster.
+      execSync('git init -q', { cwd: workspace.folder });
       const baseline = await prepareBaseline(cluster);
+      const shell = workspace.with({ folder });
       const stoppedTasks = await expectRunningApps(cluster);
-      expect((await runWithPause(cluster, ['down'], { step, onPause: pressCtrlC })).code).toBe(130);
+      expect((await runWithPause(cluster, ['down'], { step, onPause: pressCtrlC, shell })).code).toBe(130);
       // The nodes start again, and Marathon lists the stopped tasks until their agents are back.
       await eventually(async () => {
         const tasks = Object.values(await listRunningTasks(workspace)).flat();

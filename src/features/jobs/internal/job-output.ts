@@ -14,3 +14,19 @@ export function quoteJobOutput(lines: readonly string[], count: number): string[
       .includes(text);
   return [...lastLines, ...(summary ? describeError('It', summary, isShown) : [])];
 }
+
+/** Keeps about the last `limit` characters of a job's output. Lines are dropped whole, since a part of a secret isn't masked. */
+export function createOutputTail(limit: number): { append(text: string): void; read(): string } {
+  let output = '';
+  let isInDroppedLine = false;
+  return {
+    append(text) {
+      output += text;
+      if (output.length > 2 * limit) [output, isInDroppedLine] = [output.slice(-limit), true];
+      if (!isInDroppedLine) return;
+      isInDroppedLine = !output.includes('\n');
+      output = output.replace(/^[^\n]*\n?/, '');
+    },
+    read: () => output,
+  };
+}

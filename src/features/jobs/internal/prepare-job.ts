@@ -18,7 +18,7 @@ import { runJob } from '../job.ts';
 import { createImagePull } from '../job-image.ts';
 import { formatMemoryHint } from '../memory-hint.ts';
 import { fetchRefusalHint } from '../refusal-hint.ts';
-import { quoteJobOutput } from './job-output.ts';
+import { createOutputTail, quoteJobOutput } from './job-output.ts';
 
 interface PrepareJobOptions {
   /** The command as the user has written it. */
@@ -50,7 +50,7 @@ export async function runPrepareJob(
   const timeoutMs = Math.min(maxTimerMs, Math.ceil(commandSeconds * 1000));
   const timeout = createTimeoutSignal(timeoutMs);
   const startedAt = new Date().toISOString();
-  let output = '';
+  const output = createOutputTail(keptCharacters);
   let taskId: string | undefined;
   const labelledJob = { ...job, preparedApp: id };
   const running = runJob(await requireMesos(destination, ''), labelledJob, {
@@ -64,16 +64,12 @@ export async function runPrepareJob(
       taskId = startedId;
       step.update(title);
     },
-    onOutput(data) {
-      output += data;
-      // Only whole lines are kept, since a part of a secret wouldn't be masked.
-      if (output.length > 2 * keptCharacters) output = output.slice(-keptCharacters).replace(/^.*\n?/, '');
-    },
+    onOutput: (data) => output.append(`${data}`),
   });
   const end: { exitCode?: number; error?: unknown } = await awaitOnInterrupt(context, running).catch(
     (error: unknown) => ({ error }),
   );
-  const lines = await maskOutput(destination, job, output);
+  const lines = await maskOutput(destination, job, output.read());
   for (const line of lines) context.progress.detail(line);
   const { exitCode, error } = end;
   // That code means that the job has succeeded.

@@ -25,7 +25,7 @@ async function createUpstreamCluster(raw: RawConfig = {}) {
     const { document, secretLocations: secrets } = referenceSecrets(apps as never, 'apps.json');
     return checkSecrets(context as never, { cluster } as never, [{ ...toDefinitions('apps.json', document), secrets }]);
   };
-  return { plan, context, check };
+  return { plan, context, cluster, check };
 }
 
 it("accepts a Docker app's secrets on upstream agents, and records the app for the nodes", async () => {
@@ -46,6 +46,16 @@ it.each([
     code: 'NO_SECRETS_THERE',
     message: expect.stringContaining('/other'),
     hint: expect.stringContaining('--plain-secrets'),
+  });
+});
+
+it("refuses the former value of a secret whose file can't be read", async () => {
+  const { context, cluster } = await createUpstreamCluster();
+  const { document, secretLocations: secrets } = referenceSecrets([dockerApp] as never, 'apps.json');
+  const secretSources = async () => ({ sources: { key: { file: 'missing' } }, folder: context.env.XDG_STATE_HOME });
+  const definitions = [{ ...toDefinitions('apps.json', document), secrets }];
+  await expect(checkSecrets(context as never, { cluster, secretSources } as never, definitions)).rejects.toMatchObject({
+    code: 'SECRET_MISSING',
   });
 });
 
