@@ -13,6 +13,7 @@ import { isPlanned } from './state/record.ts';
 import { buildAllocationRequest } from './up/allocate.ts';
 import { chooseGate } from './up/choose-gate.ts';
 import { canGainForwarder } from './up/close-cluster.ts';
+import { assertNoHttpsAliases } from './up/https-alias-needs.ts';
 import { omitProxyPasswords } from './up/proxy-passwords.ts';
 
 interface ComposeOptions {
@@ -38,6 +39,10 @@ export async function buildComposeProject(
       "Compose wouldn't check that the router works before it starts the nodes",
       adaptCommands('Start the cluster with `devcluster up`'),
     );
+  assertNoHttpsAliases(config, {
+    cause: 'Compose signs no certificates',
+    hint: adaptCommands('Start the cluster with `devcluster up`.'),
+  });
   // The file has no router, even if the existing cluster has one.
   const existing =
     isPlanned(record) && record.runtime === 'docker'

@@ -24,6 +24,8 @@ import { loadAuthority, saveAuthority } from './up/authority.ts';
 import { assertNamesCanBeBlocked } from './up/blocked-names.ts';
 import { describeIgnoredDnsSettings } from './up/dns-settings.ts';
 import { prepareFallback, withFallbackHint } from './up/docker-fallback.ts';
+import { assertHttpsAliasesCanBeServed } from './up/https-alias-needs.ts';
+import { noteNewAuthority, signHttpsAliases, storeAliasCertificates } from './up/https-aliases.ts';
 import { describeListChange } from './up/isolation.ts';
 import { describeListedProxy } from './up/listed-proxy.ts';
 import { describeMovedAgentFolder } from './up/moved-agent-folder.ts';
@@ -96,18 +98,22 @@ async function upLocked(context: ClusterContext, options: UpOptions): Promise<Up
 async function planAndStart(run: UpRun): Promise<UpResult> {
   // A new authority's RSA keys take a few tenths of a second, so they are generated while the runtime works.
   const authority = loadAuthorityIfNeeded(run);
+  const signedAliases = signHttpsAliases(run);
   const allocated = allocateAddresses(run);
-  await settleAll<unknown>([allocated, authority]);
-  const cluster = planCluster(run, await allocated);
+  await settleAll<unknown>([allocated, authority, signedAliases]);
+  const cluster = planCluster(run, await allocated, await signedAliases);
+  assertHttpsAliasesCanBeServed(cluster.record);
   await assertNamesCanBeBlocked(cluster.record, run.context.env);
   warnOfRiskySettings(run, cluster);
   noteListChange(run);
+  noteNewAuthority(run, await signedAliases);
   const startup = createStartup();
   await runStages([
     () => stopRemovedNodes(run, cluster),
     () => updateRouter(run, cluster, startup),
     () => storeAliases(run, cluster),
     () => savePlan(run, cluster),
+    async () => storeAliasCertificates(run, cluster, await signedAliases),
     () => storeProxyPasswords(run, cluster),
     async () => prepareLoadBalancer(run, await authority),
     () => prepareConsoleForWindows(run, cluster),

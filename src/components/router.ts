@@ -1,9 +1,10 @@
 // Plans the router of an isolated cluster. docs/development/decisions.md explains how it works.
+
+import { listAliases } from '#protocols/devcluster/aliases';
 import { locateDnsProxy, type RouterSpec, routerPort } from '#protocols/devcluster/router';
 import { encodeServerSettings } from '#protocols/devcluster/server-settings';
 import { formatIPv4, parseAddressRange, parseIPv4 } from '#support/net/ipv4';
 import { splitAddress } from '#support/net/server-address';
-import { readAliases } from '../config/aliases.ts';
 import { readAllowedHosts } from '../config/isolation.ts';
 import type { ComponentContext } from './context.ts';
 import type { ServicePlan } from './types.ts';
@@ -34,7 +35,7 @@ export function planRouter(
       services.some((each) => each.node === name && each.component === 'mesos-dns' && each.engine === 'embedded'),
     )
     .map(({ address, ports }) => `http://${address}:${ports['mesos-dns-http']}`);
-  const aliases = Object.keys(readAliases(config));
+  const aliases = listAliases(config.network.aliases).map(({ host }) => host);
   return {
     cluster: config.name,
     allowed,

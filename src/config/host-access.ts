@@ -1,7 +1,9 @@
 // Decides, without resolving a name, whether a task reaches a host. The preflight check, the guard of jobs and `init` all
 // ask here. `network.blocked` doesn't count, since a task has many ways around the cluster's DNS.
+
 import { isIP, isIPv4 } from 'node:net';
 import { hostname, networkInterfaces } from 'node:os';
+import { findAlias } from '#protocols/devcluster/aliases';
 import { isHostListed, parseAllowedHosts } from '#protocols/devcluster/allowed-hosts';
 import { isDcosName } from '#protocols/devcluster/extra-names';
 import { readAllowedHosts } from './isolation.ts';
@@ -78,6 +80,6 @@ export function decideHostAccess(network: TaskNetwork, host: string, port?: numb
 function isClusterName({ config: { network, platform }, nameserver }: TaskNetwork, name: string): boolean {
   if (name.endsWith(`.catalog.marathon.${network.domain}`)) return true;
   if (nameserver && name.endsWith(`.${network.domain}`)) return true;
-  const isAlias = Object.keys(network.aliases ?? {}).some((alias) => alias.toLowerCase() === name);
+  const isAlias = findAlias(network.aliases, name) !== undefined;
   return nameserver === 'embedded' && (isAlias || (platform === 'dcos' && isDcosName(name)));
 }

@@ -1,4 +1,5 @@
 // The rules of a configuration that involve several keys, and that the schema therefore can't express.
+import { type Alias, parseAlias } from '#protocols/devcluster/aliases';
 import { parseAllowedHosts } from '#protocols/devcluster/allowed-hosts';
 import {
   appComponents,
@@ -157,14 +158,20 @@ const validAliases: Rule = (raw) => {
     return [
       { path: ['network', 'aliases'], message: `has ${aliases.length} names; at most ${maxAliases} are allowed` },
     ];
-  const names = aliases.map(([name]) => name.toLowerCase());
+  const parsed = aliases.map(([key, target]) => parseAlias(key, target));
   const domain = raw.network?.domain ?? 'mesos';
-  return aliases.flatMap(([name, target], i) => {
-    const isRepeated = names.indexOf(names[i]!) < i;
-    const message = isRepeated ? 'is given twice; DNS names ignore case' : validateAlias(names[i]!, target, domain);
+  return aliases.flatMap(([name], i) => {
+    const message = findAliasConflict(parsed[i]!, parsed.slice(0, i)) ?? validateAlias(parsed[i]!, domain);
     return message === undefined ? [] : [{ path: ['network', 'aliases', name], message }];
   });
 };
+
+function findAliasConflict({ host, httpsPort }: Alias, earlier: readonly Alias[]): string | undefined {
+  const ports = earlier.filter((other) => other.host === host).map((other) => other.httpsPort);
+  if (ports.includes(httpsPort)) return 'is given twice; DNS names ignore case';
+  const isMixed = ports.some((port) => port === undefined || httpsPort === undefined);
+  return isMixed ? 'is given both with and without https://, but a name has only one address' : undefined;
+}
 
 const maxBlockedNames = 1000;
 

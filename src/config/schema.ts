@@ -1,4 +1,5 @@
 import * as z from 'zod/mini';
+import { aliasKeySyntax } from '#protocols/devcluster/aliases';
 import { parseAllowedHost } from '#protocols/devcluster/allowed-hosts';
 import { components, type PortName, portNames, portTable } from '#protocols/devcluster/components';
 import { parseFieldPath } from '#protocols/marathon/field-path';
@@ -30,7 +31,15 @@ const key = () =>
   z.string().check(z.regex(/^[A-Za-z0-9_./-]+$/, 'must be letters, digits, dots, hyphens, underscores and slashes'));
 const port = () => z.int().check(z.gte(1, 'must be a port, 1 to 65535'), z.lte(65535, 'must be a port, 1 to 65535'));
 const ip = () => z.ipv4('must be an IPv4 address');
-const dnsName = () => z.string().check(z.regex(/^[\w-]{1,63}(\.[\w-]{1,63})*$/, 'must be a DNS name'));
+const aliasKey = () =>
+  z
+    .string()
+    .check(
+      z.regex(
+        aliasKeySyntax,
+        'must be a DNS name, or https://NAME with an optional port and no path; `*` stands for one whole label',
+      ),
+    );
 const scalar = () => z.union([z.string(), z.number(), z.boolean()]);
 const attributeText = () =>
   z.string().check(
@@ -250,7 +259,7 @@ const structures: Partial<Record<SettingPath, z.ZodMiniType>> = {
   components: z.strictObject(Object.fromEntries(components.map((name) => [name, z.optional(component())]))),
   ports: z.strictObject(Object.fromEntries(portNames.map((name) => [name, z.optional(fixedPort(name))]))),
   'network.fixedPorts': z.array(port()),
-  'network.aliases': z.record(dnsName(), z.string().check(z.minLength(1, 'must name an app or a catalog entry'))),
+  'network.aliases': z.record(aliasKey(), z.string().check(z.minLength(1, 'must name an app or a catalog entry'))),
   'network.allowed': allowedHosts,
   apps: z.array(z.union([z.string(), appsCommand])),
   build: z.array(build),

@@ -207,7 +207,8 @@ export const settings = {
   },
   'network.aliases': {
     kind: 'structure',
-    description: "Further DNS names, each for an app's id or the name of a catalog entry",
+    description:
+      "Further DNS names, each for an app's id or the name of a catalog entry. `https://NAME` is served over TLS, and `*` stands for one label",
   },
   'network.blocked': {
     kind: 'texts',

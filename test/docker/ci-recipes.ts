@@ -1,6 +1,6 @@
 // Runs the workflows of docs/testing/ci.md on a checkout of examples/stack, on this machine or in a job's container.
 // Nothing is downloaded: the checkout has the results of `npm ci`, and the container borrows this machine's programs.
-import { existsSync, realpathSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { mkdir, rm, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
@@ -12,6 +12,7 @@ import { createDockerWorkspace, type DockerWorkspace, nodeImage } from './cluste
 import { makePostgresImage } from './guide-images.ts';
 import { removeClustersBelow } from './job-container.ts';
 import { writeFiles } from './job-project.ts';
+import { applyExcerpt } from './manual/page.ts';
 import { copyStackExample, removeStackImages } from './stack-example.ts';
 import { socketPath, testEngine } from './test-engine.ts';
 import { tinyImage } from './tiny-image.ts';
@@ -107,9 +108,11 @@ async function createCheckout(files: Files): Promise<{ workspace: DockerWorkspac
   await makePostgresImage(testEngine);
   copyStackExample(checkout, workspace.cluster, baseImage);
   const adapt = (text: string) => text.replace('node:26-alpine', baseImage).replace('120_000', `${deadlineMs}`);
+  const toContent = (name: string, text: string) =>
+    text.includes('# add this line') ? applyExcerpt(readFileSync(join(checkout, name), 'utf8'), text) : adapt(text);
   const limits = { testTimeout: deadlineMs, hookTimeout: deadlineMs };
   await writeFiles(checkout, {
-    ...Object.fromEntries(Object.entries(files).map(([name, text]) => [name, adapt(text)])),
+    ...Object.fromEntries(Object.entries(files).map(([name, text]) => [name, toContent(name, text)])),
     'vitest.config.js': `export default ${JSON.stringify({ test: limits })};`,
     '.gitignore': '/node_modules\ntest-results\n',
   });

@@ -444,7 +444,7 @@ const lacksExample =
   skipped(existsSync(driver), recipes, 'run `npm install --prefix test/runners`');
 
 describe.skipIf(lacksExample)(`${recipes} on examples/stack`, () => {
-  const withMock = { 'payments.test.js': block('mockApp') };
+  const withMock = { 'devcluster.yml': block('mockAlias'), 'payments.test.js': block('mockApp') };
   const githubCommands = listGithubCommands(parse(block('github')).jobs.test.steps);
 
   it("pass as the page's opening shows them", { tags: ['release'] }, async () => {

@@ -93,6 +93,7 @@ export const errorCodes = {
     NO_SUBNET_LEFT: 'Docker has no free subnet for another cluster.',
     NETWORK_NOT_CREATED: "Docker can't create a network that `network.dockerNetworks` names.",
     CANNOT_ISOLATE: "The cluster can't be isolated here, so nothing is started. The message names the cause.",
+    ALIAS_UNSUPPORTED: "The cluster can't serve an `https://` alias. The message names the cause.",
     DNS_NO_ANSWER: "Mesos-DNS didn't respond to a query in time.",
     NO_RESOLVER: 'This machine has no resolver that can send one domain to another DNS server.',
     RESOLVER_NOT_TOLD: "The machine's resolver couldn't be configured, usually because that needs root.",

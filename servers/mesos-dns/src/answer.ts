@@ -1,3 +1,4 @@
+import { findAlias } from '#protocols/devcluster/aliases';
 import { type ExtraNames, isExtraName } from '#protocols/devcluster/extra-names';
 import { splitAddress } from '#support/net/server-address';
 import { shuffle } from '#support/values/shuffle';
@@ -35,13 +36,20 @@ export function toRecordName(queriedName: string): string {
   return plain.endsWith('.') ? plain : `${plain}.`;
 }
 
+/** Returns the name whose records answer a query. A wildcard alias only stands for names without records of their own. */
+export function findRecordKey(queriedName: string, { records, extraNames }: Zone): string {
+  const name = toRecordName(queriedName);
+  const alias = records.A.has(name) ? undefined : findAlias(extraNames?.aliases, name.slice(0, -1));
+  return alias ? `${alias.host}.` : name;
+}
+
 /**
  * Answers a question about the cluster's own domain. `random` shuffles the records. Source: recorded responses of the
  * upstream Mesos-DNS.
  */
 export function answerQuestion({ name: queriedName, type }: Question, zone: Zone, random: () => number): DnsResponse {
   const { config, records, serial } = zone;
-  const name = toRecordName(queriedName);
+  const [name, key] = [toRecordName(queriedName), findRecordKey(queriedName, zone)];
   const ttl = isExtraName(queriedName, zone.extraNames) ? Math.min(config.TTL, maxExtraTtl) : config.TTL;
   const response: DnsResponse = {
     rcode: rcodes.ok,
@@ -65,11 +73,11 @@ export function answerQuestion({ name: queriedName, type }: Question, zone: Zone
   });
   const ns = (): ResourceRecord => ({ type: 'NS', name: queriedName, ttl, target: config.SOAMname });
   const addAddressRecords = (kind: 'A' | 'AAAA') => {
-    for (const address of records[kind].get(name) ?? []) response.answers.push({ type: kind, name, ttl, address });
+    for (const address of records[kind].get(key) ?? []) response.answers.push({ type: kind, name, ttl, address });
   };
   const addServiceRecords = () => {
     const targets = new Set<string>();
-    for (const value of records.SRV.get(name) ?? []) {
+    for (const value of records.SRV.get(key) ?? []) {
       const { host: target, port } = splitAddress(value);
       targets.add(target);
       response.answers.push({
@@ -114,7 +122,7 @@ export function answerQuestion({ name: queriedName, type }: Question, zone: Zone
   // Questions of these types never get NXDOMAIN, even for an unknown name.
   const allowsEmptyAnswer = type === recordTypes.SOA || type === recordTypes.NS || type === recordTypes.SRV;
   if (response.answers.length > 0 || allowsEmptyAnswer) return response;
-  const nameExists = records.A.has(name) || records.AAAA.has(name) || records.SRV.has(name);
+  const nameExists = records.A.has(key) || records.AAAA.has(key) || records.SRV.has(key);
   if (!nameExists) response.rcode = rcodes.nameError;
   // For ANY, the SOA record is already included, but upstream repeats it too.
   response.authorities.push(soa());

@@ -1,3 +1,4 @@
+import { listAliases } from '#protocols/devcluster/aliases';
 import { type ExtraNames, parseAliasTarget } from '#protocols/devcluster/extra-names';
 import { mangleDomain, mangleRfc1123 } from '#protocols/dns/labels';
 import { hostnameOf, toSafePath } from '#protocols/marathon/definition/path-id';
@@ -16,6 +17,8 @@ interface Sources {
   domain: string;
   /** The addresses of devcluster's load balancer; undefined if the cluster has none. */
   balancer: readonly string[] | undefined;
+  /** The address of this node, whose console serves the `https://` aliases. */
+  ownAddress: string;
 }
 
 /** The apps that devcluster's load balancer stands in for, unless they run. */
@@ -25,9 +28,9 @@ const balancerIds = ['/marathon-lb', '/marathon-lb-internal'];
 export function addExtraRecords(records: Records, sources: Sources): void {
   for (const entry of [...listBalancerNames(sources), ...listDcosNames(records, sources)]) addAddresses(records, entry);
   // All aliases are resolved before the first is added, so that their order doesn't matter.
-  const aliases = Object.entries(sources.names.aliases).map(([name, target]) => ({
-    name,
-    ...resolveAlias(target, records, sources),
+  const aliases = listAliases(sources.names.aliases).map(({ host, httpsPort, target }) => ({
+    name: host,
+    ...(httpsPort ? { addresses: [sources.ownAddress], services: [] } : resolveAlias(target, records, sources)),
   }));
   for (const { name, addresses, services } of aliases) {
     for (const type of ['A', 'AAAA', 'SRV'] as const) records[type].delete(`${name}.`);

@@ -10,7 +10,9 @@ const machineHostsFile = '/etc/hosts';
 /** The machine's entries, then an address and a name on each line. Source: hosts(5). */
 export function formatHostsFile(machineEntries: string, { A, AAAA }: Pick<Records, 'A' | 'AAAA'>): string {
   const lines = [A, AAAA].flatMap((records) =>
-    [...records].flatMap(([name, addresses]) => [...addresses].map((address) => `${address} ${name.slice(0, -1)}`)),
+    [...records]
+      .filter(([name]) => !name.includes('*'))
+      .flatMap(([name, addresses]) => [...addresses].map((address) => `${address} ${name.slice(0, -1)}`)),
   );
   return [machineEntries.trimEnd(), '# Names of the cluster, by its Mesos-DNS', ...lines, ''].join('\n');
 }

@@ -7,7 +7,7 @@ import { createHttpServer, HttpError, type HttpServer } from '#support/http/serv
 import type { Logger } from '#support/logging/logger';
 import { parseSearchDomains } from '#support/net/resolv-conf';
 import { splitAddress } from '#support/net/server-address';
-import { toRecordName, type Zone } from './answer.ts';
+import { findRecordKey, toRecordName, type Zone } from './answer.ts';
 import { selectFailedLookups } from './failed-lookups.ts';
 import type { RecordMap } from './generator.ts';
 import { readSystemResolvConf } from './resolv-conf.ts';
@@ -90,11 +90,12 @@ export function createHttpApi(zone: (client?: string) => Zone, log: Logger, rout
   });
 }
 
-function listFailedLookups({ history, records }: Zone): FailedLookup[] {
+function listFailedLookups(zone: Zone): FailedLookup[] {
+  const { history, records } = zone;
   return selectFailedLookups(history?.list() ?? [], {
     searchDomains: parseSearchDomains(readSystemResolvConf()),
     hostname: hostname().toLowerCase(),
-    hasAddress: (name) => records.A.has(toRecordName(name)),
+    hasAddress: (name) => records.A.has(findRecordKey(name, zone)),
   });
 }
 

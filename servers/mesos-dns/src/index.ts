@@ -295,7 +295,13 @@ function buildRecords(server: Server, state: MesosState, extraNames: ExtraNames 
   if (extraNames) {
     const tasks = listRunningTasks(state, hosts.resolve);
     const balancer = extraNames.hasBalancer ? findBalancerAddresses(tasks, records, config) : undefined;
-    addExtraRecords(records, { names: extraNames, tasks, domain: config.Domain, balancer });
+    addExtraRecords(records, {
+      names: extraNames,
+      tasks,
+      domain: config.Domain,
+      balancer,
+      ownAddress: config.Listener,
+    });
   }
   return records;
 }

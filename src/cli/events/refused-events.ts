@@ -2,7 +2,7 @@ import { isIdInGroup } from '#protocols/marathon/definition/path-id';
 import { sleep } from '#support/async/retry';
 import { fallBackTo } from '#support/ignored-errors';
 import { fetchRefusals } from '../../features/diagnosis/fetch-refusals.ts';
-import { describeRefusal, type Refusal, refusalHint } from '../../features/diagnosis/refusal-text.ts';
+import { describeRefusal, formatRefusalHint, type Refusal } from '../../features/diagnosis/refusal-text.ts';
 import type { Context } from '../commands.ts';
 
 const pauseMs = 1000;
@@ -40,7 +40,7 @@ function printRefusal({ output, options }: Context<'events'>, refusal: Refusal, 
   const { owner, host, port, protocol } = refusal;
   const at = new Date(time).toISOString();
   const header = options.since === undefined ? { eventType: 'refused_event', timestamp: at } : { type: 'refused', at };
-  const text = `${owner}: ${describeRefusal(refusal)}. ${refusalHint}`;
+  const text = `${owner}: ${describeRefusal(refusal)}. ${formatRefusalHint([refusal])}`;
   const line = `${style.dim(at.slice(11, 19))} ${style.cyan('refused')} ${text}`;
   output.event({ ...header, app: owner, host, port, protocol }, line);
 }

@@ -1,7 +1,7 @@
 import { describeFullDisk, fullDiskHint } from '../../cluster/state/full-disk.ts';
 import type { AppDiagnosisSummary, NodeReport } from '../../cluster/status.ts';
 import type { WorkloadState } from '../../features/app-state/state.ts';
-import { refusalHint } from '../../features/diagnosis/refusal-text.ts';
+import { formatRefusalHint } from '../../features/diagnosis/refusal-text.ts';
 import type { StatusWithDisk } from './disk.ts';
 
 /** The differences between two statuses of a cluster, as short sentences. */
@@ -33,8 +33,9 @@ export function describeStatusChanges(before: StatusWithDisk, after: StatusWithD
 
 function describeNewRefusals(before: StatusWithDisk, { incidents = [] }: StatusWithDisk): string[] {
   return incidents
+    .filter((incident) => incident.kind === 'refused')
     .filter(({ id }) => !before.incidents?.some((each) => each.id === id))
-    .map(({ app, sentence }) => `${app}: ${sentence}. ${refusalHint}`);
+    .map((incident) => `${incident.app}: ${incident.sentence}. ${formatRefusalHint([incident])}`);
 }
 
 function describeDiagnosisChanges(

@@ -15,7 +15,7 @@ import type { AppDiagnosisSummary, Endpoints, NodeReport } from '../../cluster/s
 import { describeIsolation } from '../../config/isolation.ts';
 import { classifyDiagnosis } from '../../features/app-state/judge.ts';
 import type { RuntimeState } from '../../features/app-state/state.ts';
-import { refusalHint } from '../../features/diagnosis/refusal-text.ts';
+import { formatRefusalHint } from '../../features/diagnosis/refusal-text.ts';
 import { withoutRepeatedAdvice } from '../../features/diagnosis/repeated-advice.ts';
 import { formatReason } from '../../features/diagnosis/text.ts';
 import type { Style } from '../table/spec.ts';
@@ -95,11 +95,12 @@ const maxRefusals = 10;
 function formatRefusals({ incidents = [], troubles }: StatusWithDisk, style: Style): string[] {
   if (incidents.length === 0) return [];
   const omitted = incidents.length - maxRefusals;
-  const advised = troubles?.find(({ observations }) => observations?.some(({ remedy }) => remedy === refusalHint));
+  const hint = formatRefusalHint(incidents.filter((incident) => incident.kind === 'refused').slice(-maxRefusals));
+  const advised = troubles?.find(({ observations }) => observations?.some(({ remedy }) => remedy === hint));
   return [
     ...incidents.slice(-maxRefusals).map(({ app, sentence }) => `${style.yellow('!')} ${app}: ${sentence}`),
     ...(omitted > 0 ? [adaptCommands`  \`devcluster events --since 10m\` lists ${String(omitted)} more.`] : []),
-    `  Fix: ${advised ? `As for ${advised.app}.` : refusalHint}`,
+    `  Fix: ${advised ? `As for ${advised.app}.` : hint}`,
   ];
 }
 

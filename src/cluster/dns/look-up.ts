@@ -1,6 +1,7 @@
 // `devcluster dns`: queries the cluster's Mesos-DNS, and explains why a name wasn't resolved.
 
 import type { RecordType } from 'dns-packet';
+import { findAlias } from '#protocols/devcluster/aliases';
 import { findBlockingPattern } from '#protocols/devcluster/blocked-names';
 import { isDcosName, isExtraName } from '#protocols/devcluster/extra-names';
 import { placeholderSubnet } from '#protocols/devcluster/router';
@@ -94,9 +95,10 @@ export function explainLookupFailure(cluster: Cluster, name: string, rcode: stri
 
 /** Explains a failed lookup of a name that only the embedded Mesos-DNS serves: an alias, or a name of DC/OS. */
 function explainExtraName(plan: ClusterPlan, name: string): string | undefined {
-  const { dcos, aliases = {} } = readForwardingSettings(plan).extraNames ?? {};
-  if (Object.hasOwn(aliases, name))
-    return adaptCommands`${name} is an alias of ${aliases[name]}, which has no running task. See \`devcluster apps\`.`;
+  const { dcos, aliases } = readForwardingSettings(plan).extraNames ?? {};
+  const alias = findAlias(aliases, name);
+  if (alias)
+    return adaptCommands`${name} is an alias of ${alias.target}, which has no running task. See \`devcluster apps\`.`;
   if (!dcos && isDcosName(name))
     return `DC/OS' names need \`platform: dcos\` in ${nameSettings()}, and the embedded Mesos-DNS.`;
   return undefined;

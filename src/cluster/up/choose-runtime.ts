@@ -1,3 +1,4 @@
+import { listHttpsAliases } from '#protocols/devcluster/aliases';
 import type { Component } from '#protocols/devcluster/components';
 import { DevclusterError } from '#support/errors';
 import { formatEngineOption, formatRuntimeOption } from '#support/wording';
@@ -9,6 +10,7 @@ import type { ClusterConfig, Engine, ImageSetName, RuntimeKind } from '../../con
 import type { DockerDetection } from '../../runtime/docker/engine/detect.ts';
 import { isDockerTimeout } from '../../runtime/docker/engine/errors.ts';
 import { localPrograms } from '../../runtime/process/programs.ts';
+import { assertNoHttpsAliases, describeLocalProcesses } from './https-alias-needs.ts';
 import { adviseOnFolderConflict, describeFolderConflict } from './runtime-advice.ts';
 
 export interface RuntimeChoice {
@@ -40,7 +42,7 @@ type ChoiceSettings = Pick<ClusterConfig, 'runtime' | 'engine' | 'components' | 
 export function chooseRuntimeAndEngine(config: ChoiceSettings, docker: DockerDetection | undefined): RuntimeChoice {
   if (config.runtime === 'docker' && docker?.available === false) throw docker.error;
   const prefersProcesses = docker?.available !== true || needsProcesses(config) || avoidsDocker(config, docker);
-  const suitsDocker = docker?.available === true && (isIsolated(config) || !prefersProcesses);
+  const suitsDocker = docker?.available === true && (findSettingForDocker(config) !== undefined || !prefersProcesses);
   const inDocker = config.runtime === 'docker' || (config.runtime === 'auto' && suitsDocker);
   // A slow Docker may well be able to isolate the cluster.
   if (docker?.available === false && isDockerTimeout(docker.error) && !needsProcesses(config)) throw docker.error;
@@ -51,6 +53,12 @@ export function chooseRuntimeAndEngine(config: ChoiceSettings, docker: DockerDet
     docker?.available ? chooseSuitableImageSet(docker.traits) : undefined,
   );
   return choice;
+}
+
+/** Names a setting that only works in Docker, within a sentence. */
+function findSettingForDocker(config: ChoiceSettings): string | undefined {
+  if (isIsolated(config)) return '`network.allowed`';
+  return listHttpsAliases(config.network.aliases).length > 0 ? 'the https:// aliases' : undefined;
 }
 
 /** @throws DevclusterError NEEDS_LOCAL_PROCESSES */
@@ -122,7 +130,7 @@ function chooseInDocker(config: ChoiceSettings, docker: DockerDetection | undefi
       },
     );
   const autoChoices: string[] = [];
-  const need = isIsolated(config) ? '`network.allowed`' : config.needs?.docker;
+  const need = findSettingForDocker(config) ?? config.needs?.docker;
   const reason = need ? `for ${need}` : 'or --runtime process';
   if (config.runtime === 'auto')
     autoChoices.push(`Docker${usableDocker ? ` ${usableDocker.version}` : ''} (${reason})`);
@@ -132,6 +140,7 @@ function chooseInDocker(config: ChoiceSettings, docker: DockerDetection | undefi
 
 function chooseAsProcess(config: ChoiceSettings, docker: DockerDetection | undefined): RuntimeChoice {
   if (isIsolated(config)) throw createProcessRuntimeError(config, docker);
+  assertNoHttpsAliases(config, describeLocalProcesses());
   const engine = resolveEngine(config);
   const upstreamComponents = listUpstreamComponents(config, engine);
   for (const component of upstreamComponents)

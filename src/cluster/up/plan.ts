@@ -10,6 +10,7 @@ import { createNodeStopRun, stopNodes } from '../nodes/stop-nodes.ts';
 import { isTemporary, type PlannedRecord } from '../state/record.ts';
 import type { AllocatedCluster } from './allocate.ts';
 import { comparePlans, type PlanChanges } from './config-changes.ts';
+import type { SignedAliases } from './https-aliases.ts';
 import { measureStop, type UpRun } from './run.ts';
 
 /** A cluster with its new plan. */
@@ -20,7 +21,11 @@ export interface PlannedCluster extends OpenCluster {
 }
 
 /** Makes the new plan. Units that an interrupted `up` didn't get to restart stay outdated. */
-export function planCluster({ previous }: UpRun, { record, runtime }: AllocatedCluster): PlannedCluster {
+export function planCluster(
+  { previous }: UpRun,
+  { record, runtime }: AllocatedCluster,
+  aliases: Pick<SignedAliases, 'isNew'>,
+): PlannedCluster {
   const input = { ...record, isTemporary: isTemporary(record) };
   const plan = makePlan(input);
   // Running nodes get new aliases as a file, so those outdate no unit.
@@ -29,7 +34,10 @@ export function planCluster({ previous }: UpRun, { record, runtime }: AllocatedC
     previous?.plan,
     previous?.plan ? makePlan({ ...input, config: { ...record.config, network } }) : plan,
   );
-  const outdatedUnits = [...new Set([...(previous?.outdatedUnits ?? []), ...changes.changedUnits])];
+  // Running tasks don't trust a new authority of the `https://` aliases.
+  const untrusting =
+    aliases.isNew && previous?.plan ? plan.nodes.flatMap(({ units }) => units.map(({ id }) => id)) : [];
+  const outdatedUnits = [...new Set([...(previous?.outdatedUnits ?? []), ...changes.changedUnits, ...untrusting])];
   // What a returning node held when it left is soon out of date.
   const stillRemoved = Object.entries(record.removedNodeVolumes ?? {}).filter(
     ([node]) => !plan.nodes.some(({ name }) => name === node),

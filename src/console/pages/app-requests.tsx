@@ -1,3 +1,4 @@
+import { listHttpsAliases } from '#protocols/devcluster/aliases';
 import { type AppRequests, type LoggedRequest, searchedLines } from '#protocols/devcluster/console';
 import { getJson } from '../data/requests.ts';
 import { query, setQuery } from '../data/router.ts';
@@ -23,7 +24,9 @@ const columns: Column<LoggedRequest>[] = [
 export function RequestsTab({ id }: { id: string }) {
   const { filter = '' } = query.value;
   const joinNames = (nodes: readonly { name: string }[]) => nodes.map(({ name }) => name).join();
-  const consoles = cluster.value?.appsAt ? cluster.value.nodes.filter(({ control }) => control) : [];
+  const hasAliases = listHttpsAliases(cluster.value?.dns?.aliases).length > 0;
+  const consoles =
+    cluster.value?.appsAt || (cluster.value && hasAliases) ? cluster.value.nodes.filter(({ control }) => control) : [];
   const { balancers, absence } = findBalancers(cluster.value);
   const isRecorded = balancers.length + consoles.length > 0;
   const path = `requests?${new URLSearchParams({ app: id, nodes: joinNames(balancers), consoles: joinNames(consoles), filter })}`;

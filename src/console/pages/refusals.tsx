@@ -1,5 +1,5 @@
 import { isIdInGroup } from '#protocols/marathon/definition/path-id';
-import { refusalHint } from '../../features/diagnosis/refusal-text.ts';
+import { formatRefusalHint } from '../../features/diagnosis/refusal-text.ts';
 import { hasKnownApp } from '../../features/incidents/state.ts';
 import { incidents } from '../data/store.ts';
 import { Breakable } from '../parts/breakable.tsx';
@@ -12,7 +12,8 @@ const maxShown = 10;
 export function Refusals({ group }: { group: string }) {
   const refusals = [...incidents.value.values()]
     .flat()
-    .filter((each) => each.kind === 'refused' && (hasKnownApp(each) ? isIdInGroup(each.app, group) : group === '/'))
+    .filter((each) => each.kind === 'refused')
+    .filter((each) => (hasKnownApp(each) ? isIdInGroup(each.app, group) : group === '/'))
     .sort((a, b) => b.firstAt.localeCompare(a.firstAt));
   if (refusals.length === 0) return null;
   return (
@@ -32,7 +33,7 @@ export function Refusals({ group }: { group: string }) {
       </ul>
       <p class="soft">
         {refusals.length > maxShown && `There are ${refusals.length - maxShown} more. `}
-        <Sentence text={refusalHint} />
+        <Sentence text={formatRefusalHint(refusals.slice(0, maxShown))} />
       </p>
     </section>
   );

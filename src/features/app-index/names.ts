@@ -1,5 +1,6 @@
 // Says which names lead to which of a project's apps, also while those apps aren't deployed.
 
+import { listAliases, matchesAliasHost } from '#protocols/devcluster/aliases';
 import { parseAliasTarget } from '#protocols/devcluster/extra-names';
 import { mangleRfc1123 } from '#protocols/dns/labels';
 import { hostnameOf } from '#protocols/marathon/definition/path-id';
@@ -25,13 +26,13 @@ export interface NameSettings {
 /** @param definition as it is written, which needn't be valid */
 export function toProjectApp(
   { id, definition }: { id: string; definition: WorkloadFields },
-  { domain, aliases = {} }: NameSettings,
+  { domain, aliases }: NameSettings,
 ): ProjectApp {
   const app = { id, hosts: listLabelledHosts(definition) };
-  const ownAliases = Object.entries(aliases).flatMap(([alias, text]) => {
+  const ownAliases = listAliases(aliases).flatMap(({ host, target: text }) => {
     const target = parseAliasTarget(text, domain);
     const isOwn = 'ids' in target ? target.ids.includes(id) : findAppsByName(target.name, [app], domain).length > 0;
-    return isOwn ? alias.toLowerCase() : [];
+    return isOwn ? host : [];
   });
   return { id, hosts: [...new Set([...app.hosts, ...ownAliases])] };
 }
@@ -51,7 +52,10 @@ function listLabelledHosts(definition: WorkloadFields): string[] {
 export function findAppsByName(name: string, apps: readonly ProjectApp[], domain: string): ProjectApp[] {
   const taskName = parseTaskName(name, domain);
   const hasTaskName = (id: string) => [hostnameOf(id), mangleRfc1123(hostnameOf(id))].some((own) => own === taskName);
-  return apps.filter(({ id, hosts }) => hosts.includes(name) || (taskName !== undefined && hasTaskName(id)));
+  return apps.filter(
+    ({ id, hosts }) =>
+      hosts.some((host) => matchesAliasHost(host, name)) || (taskName !== undefined && hasTaskName(id)),
+  );
 }
 
 /** Matches `_web.shop._tcp`, and `_http._web.shop._tcp` for a port with a name. */

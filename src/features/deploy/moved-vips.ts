@@ -1,5 +1,6 @@
 /** A VIP that resolves to its tasks moves when they are replaced, whereas on DC/OS its address outlives them. */
 
+import { findAlias } from '#protocols/devcluster/aliases';
 import { isIdInGroup } from '#protocols/marathon/definition/path-id';
 import type { PodDefinition } from '#protocols/marathon/pods';
 import type { AppDefinition } from '#protocols/marathon/types';
@@ -67,10 +68,9 @@ function describeMovedVips(before: Snapshot, after: Snapshot, config: ClusterCon
 
 /** Whether an app or pod names the VIP or an alias of it, or depends on one of its owners. */
 function usesVip(definition: Snapshot['definitions'][0], vip: string, owners: string[], { network }: ClusterConfig) {
-  const aliases = Object.entries(network.aliases ?? {}).flatMap(([name, target]) => (target === vip ? name : []));
   const text = JSON.stringify(definition).toLowerCase();
   const hosts: string[] = text.replace(/\\./g, ' ').match(/\w(?:[\w.-]*\w)?/g) ?? [];
-  if ([vip, ...aliases].some((name) => hosts.includes(name.toLowerCase()))) return true;
+  if (hosts.some((host) => host === vip.toLowerCase() || findAlias(network.aliases, host)?.target === vip)) return true;
   const dependencies = 'dependencies' in definition ? definition.dependencies : [];
   return dependencies.some((id) => owners.some((owner) => isIdInGroup(owner, id)));
 }

@@ -1,12 +1,26 @@
 // Says which connection an isolated cluster has refused, and what to do about it.
 
+import { defaultHttpsPort } from '#protocols/devcluster/aliases';
 import { type RefusedConnection, type SuspectTask, unresolvedPort } from '#protocols/devcluster/refused-connections';
 import { adaptCommands } from '#support/command-lines';
 import { quote } from './observation.ts';
 
-/** The hint of every refusal. */
-export const refusalHint =
-  "Add an alias to a local stand-in in `network.aliases`, or list the host in `network.allowed`. Then run `up`. Never list production's data, or a proxy, since apps reach everything behind it.";
+/** Matches a DNS name, but neither an IP address nor a name with a masked secret. */
+const hostName = /^([\w-]+\.)*[a-z][\w-]*$/;
+const maxAliasLines = 3;
+
+/** Formats the hint that these refusals share. It has the lines to add for calls to port 443, and for look-ups, whose port is unknown. */
+export function formatRefusalHint(refusals: readonly Pick<RefusedConnection, 'host' | 'port' | 'protocol'>[]): string {
+  const lines = refusals
+    .filter(
+      ({ host, port, protocol }) =>
+        ((port === defaultHttpsPort && protocol === 'tcp') || port === unresolvedPort) && hostName.test(host),
+    )
+    .map(({ host }) => `\`https://${host}: /APP\``);
+  const shownLines = [...new Set(lines)].slice(0, maxAliasLines).join(' and ');
+  const example = shownLines ? `, as in ${shownLines} for HTTPS` : '';
+  return `Add an alias to a local stand-in in \`network.aliases\`${example}, or list the host in \`network.allowed\`. Then run \`up\`. Never list production's data, or a proxy, since apps reach everything behind it.`;
+}
 
 /** The refused connections of one owner to one host and port. Secrets in `host` are masked. */
 export interface Refusal extends RefusedConnection {

@@ -5,7 +5,7 @@ import { maskSecrets } from '#support/secrets/mask';
 import { fetchRefusals } from '../diagnosis/fetch-refusals.ts';
 import { listSecretsOf } from '../diagnosis/masking.ts';
 import { isHostIn } from '../diagnosis/name-mentions.ts';
-import { describeRefusalFor, refusalHint } from '../diagnosis/refusal-text.ts';
+import { describeRefusalFor, formatRefusalHint } from '../diagnosis/refusal-text.ts';
 import type { Job } from './internal/job-task.ts';
 
 const maxRefusals = 3;
@@ -26,10 +26,8 @@ export async function fetchRefusalHint(
   if (refusals.length === 0) return undefined;
   // The job's definition may not be in Marathon yet.
   const secrets = listSecretsOf(app, []);
-  const facts = refusals
+  const shown = refusals
     .slice(-maxRefusals)
-    .map((refusal) =>
-      describeRefusalFor({ ...refusal, host: maskSecrets(refusal.host, { known: secrets, onlyKnown: true }) }, isOwn),
-    );
-  return [...facts, refusalHint].join('\n');
+    .map((refusal) => ({ ...refusal, host: maskSecrets(refusal.host, { known: secrets, onlyKnown: true }) }));
+  return [...shown.map((refusal) => describeRefusalFor(refusal, isOwn)), formatRefusalHint(shown)].join('\n');
 }

@@ -1,6 +1,7 @@
 /** Checks that the addresses in an app's variables and command lead to something in the cluster. */
 
 import { isIPv4 } from 'node:net';
+import { defaultHttpsPort, findAlias, formatHttpsOrigin } from '#protocols/devcluster/aliases';
 import { findBlockingPattern } from '#protocols/devcluster/blocked-names';
 import { type PortName, standardPorts } from '#protocols/devcluster/components';
 import { parseAliasTarget } from '#protocols/devcluster/extra-names';
@@ -8,6 +9,7 @@ import { hostnameOf } from '#protocols/marathon/definition/path-id';
 import { dcosDomain, listLabelledPorts, type Vip } from '#protocols/marathon/vips';
 import { adaptCommands } from '#support/command-lines';
 import { createTaskNetwork, decideHostAccess, localHost, type TaskNetwork } from '../../config/host-access.ts';
+import { runsUpstream } from '../../topology/services.ts';
 import { describeIntendedName, findIntendedName } from '../diagnosis/intended-name.ts';
 import { type Address, findAddresses, findAddressesInVariable } from './find-addresses.ts';
 import { createFinding, describeFix, manualEditRemedy, patch, setting } from './findings.ts';
@@ -25,9 +27,10 @@ interface Directory {
   network: TaskNetwork;
   /** The entries of `network.blocked`, unless the cluster's Mesos-DNS ignores them. */
   blocked: readonly string[];
+  /** Whether the cluster could serve an `https://` alias. */
+  servesHttps: boolean;
   /** The names and addresses that work without further settings. */
   served: ReadonlySet<string>;
-  aliases: ReadonlyMap<string, string>;
   definitions: readonly ParsedDefinition['spec'][];
   tasks: ReadonlyMap<string, ParsedDefinition>;
   vipHosts: ReadonlySet<string>;
@@ -45,15 +48,15 @@ export function checkAddresses(
   { config, plan }: LocalCluster,
   hasEmbeddedDns: boolean,
 ): Finding[] {
-  const { domain, aliases = {} } = config.network;
+  const { domain } = config.network;
   const services = ['leader', 'master', 'slave', 'marathon'].map((name) => `${name}.${domain}`);
   const nodes = (plan?.nodes ?? []).flatMap(({ name, allocation }) => [name, allocation.address]);
   const directory: Directory = {
     config,
     network: createTaskNetwork(config, plan),
     blocked: hasEmbeddedDns ? (config.network.blocked ?? []) : [],
+    servesHttps: hasEmbeddedDns && plan?.runtime === 'docker' && !runsUpstream(plan, 'mesos-agent'),
     served: new Set([...services, ...nodes]),
-    aliases: new Map(Object.entries(aliases).map(([name, target]) => [name.toLowerCase(), target])),
     definitions: all.map(({ spec }) => spec),
     tasks: indexTaskNames(all),
     vipHosts: new Set(vips.map(({ host }) => host).filter((host) => host.endsWith(dcosDomain))),
@@ -112,7 +115,7 @@ interface Use {
 function judgeAddress(address: Address, use: Use, directory: Directory): AddressProblem | undefined {
   const { host } = address;
   const { config, tasks } = directory;
-  const aliasTarget = directory.aliases.get(host);
+  const aliasTarget = findAlias(config.network.aliases, host)?.target;
   if (aliasTarget !== undefined) return judgeAlias(host, aliasTarget, directory);
   if (directory.served.has(host)) return judgeClusterPort(address, config);
   if (localHost.test(host)) return undefined;
@@ -152,11 +155,8 @@ function proposeSpelling(
 }
 
 /** Judges a host that only an alias can bring into the cluster. */
-function judgeForeignName(
-  { host, port, isCertain }: Address,
-  use: Use,
-  directory: Directory,
-): AddressProblem | undefined {
+function judgeForeignName(address: Address, use: Use, directory: Directory): AddressProblem | undefined {
+  const { host, port, isCertain } = address;
   const leavesClusterProblem = `${host} leads out of the cluster, perhaps to production`;
   const problem = `nothing serves ${host}`;
   const access = decideHostAccess(directory.network, host, port);
@@ -167,13 +167,15 @@ function judgeForeignName(
   }
   const serviceName = serviceNameIn(host);
   if (serviceName === undefined)
-    return access === 'local' ? undefined : { ...redirectByHand(host, leavesClusterProblem, use, directory), access };
+    return access === 'local'
+      ? undefined
+      : { ...redirectByHand(address, leavesClusterProblem, use, directory), access };
   const target = directory.findService(serviceName);
   if (target) return { problem, fix: alias(host, findPortOwner(target, port, directory) ?? target.id) };
   if (serviceName.startsWith('marathon-lb')) return { problem, fix: alias(host, balancerId) };
   // In a named network, Docker resolves the short names of other containers, such as those of a Compose project.
   const mayBeContainer = !host.includes('.') && use.workload.spec.networks.some(({ mode }) => mode === 'container');
-  return isCertain && !mayBeContainer ? redirectByHand(host, problem, use, directory) : undefined;
+  return isCertain && !mayBeContainer ? redirectByHand(address, problem, use, directory) : undefined;
 }
 
 function judgeAlias(host: string, target: string, { config, tasks }: Directory): AddressProblem | undefined {
@@ -228,7 +230,7 @@ function judgeMesosName({ host, port }: Address, use: Use, directory: Directory)
     if (entry) return { problem, remedy: adaptCommands`Run \`devcluster catalog add ${entry}\`.` };
     return (
       proposeSpelling(host, use, directory) ??
-      redirectByHand(host, `no app that is deployed has the name ${host}`, use, directory)
+      redirectByHand({ host, port }, `no app that is deployed has the name ${host}`, use, directory)
     );
   }
   if (viaAgent) return undefined;
@@ -261,10 +263,10 @@ const plainAddress = /^([a-z][\w+.:-]*:\/\/)?[\d.]+(:\d+)?\/?$/i;
 
 /** Only the user knows what should stand in for the host, so the fix is an example. */
 function redirectByHand(
-  host: string,
+  { host, port = defaultHttpsPort, isHttps }: Omit<Address, 'isCertain'>,
   problem: string,
   { workload, field, value }: Use,
-  { config }: Directory,
+  { config, servesHttps }: Directory,
 ): AddressProblem {
   const standIn = `APP.marathon.${config.network.domain}`;
   const note = `Replace APP by the app that stands in for it${isIPv4(host) ? ', such as db.shop for /shop/db' : ''}.`;
@@ -274,7 +276,8 @@ function redirectByHand(
     isExample: true,
     remedy: `${describeFix(fix, workload.id)} ${note}`,
   });
-  if (!isIPv4(host)) return toVerdict(alias(host, '/APP'));
+  if (!isIPv4(host))
+    return toVerdict(alias(isHttps && servesHttps ? formatHttpsOrigin({ host, httpsPort: port }) : host, '/APP'));
   if (typeof value === 'string' && plainAddress.test(value))
     return toVerdict(patch({ set: { [field]: value.replace(host, standIn) } }));
   const remedy = `With \`patches\` in devcluster.yml, set ${field} of ${workload.id} to the same value, but with ${standIn} in place of ${host}. ${note}`;

@@ -6,6 +6,8 @@ export interface Address {
   port: number | undefined;
   /** Whether the text is certainly an address. `redis:70`, for example, may also be an image. */
   isCertain: boolean;
+  /** Is set if the address is an `https://` URL. */
+  isHttps?: true;
 }
 
 /** Captures the host and any numeric port of `db`, `db:5432`, `db.example.com.:5432` or `db:$PORT`. */
@@ -63,6 +65,7 @@ function parseAddress(word: string, expectsHost: boolean): Address | undefined {
   const isEvident = isUrl || discoveryName.test(host) || frameworkName.test(host) || (isIPv4(host) && !isSubnet);
   // Any other name needs a port, or must stand where a host is expected and not be an email address.
   const isUsedAsHost = hasPort || (expectsHost && !authority.includes('@'));
-  if (isEvident || (isUsedAsHost && domainName.test(host))) return { host, port, isCertain: true };
+  if (isEvident || (isUsedAsHost && domainName.test(host)))
+    return { host, port, isCertain: true, ...(/(^|\W)https:\/\//i.test(word) && { isHttps: true }) };
   return isUsedAsHost && shortName.test(host) ? { host, port, isCertain: expectsHost && hasPort } : undefined;
 }

@@ -74,9 +74,9 @@ function shareStandInRemedy(findings: readonly Finding[]): readonly Finding[] {
   const needsStandIn = ({ app, fix, isExample, remedy }: Finding) =>
     isExample && fix?.type === 'setting' && fix.path[1] === 'aliases' && remedy.startsWith(describeFix(fix, app));
   if (new Set(findings.filter(needsStandIn).map(({ host }) => host)).size < 2) return findings;
-  const remedy = adaptCommands(
-    'For each host that an app needs, add `HOST: /APP` under `network.aliases` in devcluster.yml, and run `devcluster up`. Replace APP by the app that stands in for it.',
-  );
+  const hasHttps = findings.some(({ fix }) => fix?.type === 'setting' && String(fix.path[2]).startsWith('https://'));
+  const lines = hasHttps ? '`HOST: /APP` or `https://HOST: /APP`' : '`HOST: /APP`';
+  const remedy = adaptCommands`For each host that an app needs, add ${lines} under \`network.aliases\` in devcluster.yml, and run \`devcluster up\`. Replace APP by the app that stands in for it.`;
   return findings.map((each) => (needsStandIn(each) ? { ...each, remedy } : each));
 }
 

@@ -1,5 +1,6 @@
 // Finds the apps that need one of the project's apps which isn't deployed, or depend on one that exists nowhere.
 
+import { findAlias } from '#protocols/devcluster/aliases';
 import { isIdInGroup } from '#protocols/marathon/definition/path-id';
 import { listStrings } from '#support/values/list-strings';
 import {
@@ -53,9 +54,10 @@ export async function explainUndeployedApps(
 
 function listUnknownHosts(findings: readonly Finding[], { workloads, deployed, network }: UndeployedAppsInput): Need[] {
   // An alias of the load balancer has no finding, even if no app has that virtual host.
-  const doubtfulHosts = new Set([...findings.map(({ host }) => host), ...listAliases(network)]);
+  const doubtfulHosts = new Set(findings.map(({ host }) => host));
+  const isDoubtful = (host: string) => doubtfulHosts.has(host) || findAlias(network.aliases, host) !== undefined;
   const uses = workloads.filter(isActive).flatMap((workload) => {
-    const addresses = listAddresses(workload).filter(({ host }) => doubtfulHosts.has(host));
+    const addresses = listAddresses(workload).filter(({ host }) => isDoubtful(host));
     return [...addresses, ...listServiceRecords(workload)].map(({ field, host }) => ({ workload, field, host }));
   });
   if (uses.length === 0) return [];
@@ -64,8 +66,6 @@ function listUnknownHosts(findings: readonly Finding[], { workloads, deployed, n
 }
 
 const isActive = ({ spec }: ParsedDefinition) => spec.instances > 0;
-
-const listAliases = ({ aliases = {} }: NameSettings) => Object.keys(aliases).map((name) => name.toLowerCase());
 
 const serviceRecordName = /(?<![\w.-])_[\w.-]{1,200}\._(?:tcp|udp)\.marathon(?:\.[a-z0-9-]+)+/g;
 

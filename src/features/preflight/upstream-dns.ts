@@ -42,7 +42,7 @@ function listExtraNames(
   const extraNames = {
     dcos: platform === 'dcos' ? { zookeepers: [] } : undefined,
     hasBalancer: loadBalancer === true,
-    aliases: Object.fromEntries(Object.entries(network.aliases ?? {}).map(([name, to]) => [name.toLowerCase(), to])),
+    aliases: network.aliases ?? {},
   };
   // Any Mesos-DNS has the name of a marathon-lb that is deployed as an app.
   const balancerHosts = ['marathon-lb', 'marathon-lb-internal']

@@ -9,6 +9,16 @@ it('accepts aliases of apps, catalog entries and names of the cluster', () => {
   expect(errorsOf(aliases)).toEqual([]);
 });
 
+it('accepts https:// aliases and wildcards', () => {
+  const aliases = {
+    'https://a.test': '/a',
+    'https://a.test:8443/': 'b',
+    'https://*.s3.test': 'minio',
+    's3.*.test': '/a',
+  };
+  expect(errorsOf(aliases)).toEqual([]);
+});
+
 it.each<[Record<string, string>, string]>([
   [{ db: '/shop/db:5432' }, 'without a port'],
   [{ db: '10.0.0.1' }, "must be an app's id"],
@@ -16,6 +26,14 @@ it.each<[Record<string, string>, string]>([
   [{ '10.0.0.1': '/db' }, 'never look up an IP address'],
   [{ 'Leader.mesos': '/db' }, 'needs for itself'],
   [{ db: '/a', DB: '/b' }, 'given twice'],
+  [{ 'https://a.test': '/a', 'HTTPS://A.test:443': '/b' }, 'given twice'],
+  [{ 'a.test': '/a', 'https://a.test': '/b' }, 'only one address'],
+  [{ '*.mesos': '/a' }, 'needs for itself'],
+  [{ 'https://10.0.0.1': '/a' }, 'never look up an IP address'],
+  [{ 'https://a.test:65536': '/a' }, 'from 1 to 65535'],
+  [{ 'https://s3.*.test': '/a' }, 'as its first label'],
+  [{ 'https://*.test': '/a' }, 'at least two others'],
+  [{ 'https://a.test': 'a.marathon.mesos' }, "must be an app's id"],
 ])('rejects the aliases %j', (aliases, message) => {
   expect(errorsOf(aliases)).toEqual([expect.stringContaining(message)]);
 });

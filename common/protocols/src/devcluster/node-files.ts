@@ -5,6 +5,8 @@
 export const nodeFiles = {
   /** `network.aliases`, which replace those in the settings of running servers. */
   aliases: 'aliases.json',
+  /** The certificates of the `https://` aliases, with their servers' key. */
+  aliasCertificates: 'alias-certificates.json',
   /** The load balancers' certificate authority with its keys. */
   authority: 'authority.json',
   /** The secret in the console's address for Windows. Only clusters under WSL have one. */

@@ -4,7 +4,7 @@
 export interface RouterSettings {
   /** The entries of `network.allowed`. */
   allowed: readonly string[];
-  /** The names of `network.aliases`, in lowercase. */
+  /** The names and patterns of `network.aliases`, in lowercase. */
   aliases?: readonly string[] | undefined;
   /** The nameservers that Mesos-DNS asks through the router's proxies. */
   nameservers: readonly { host: string; port: number }[];

@@ -3,6 +3,7 @@ import { messageOf } from '#support/errors';
 import type { Logger } from '#support/logging/logger';
 import type { Network } from '#support/net/network';
 import type { Cancel, Clock } from '#support/time/clock';
+import type { SharedHttpsPort } from './alias-certificates.ts';
 
 /**
  * What the node host passes to an embedded service. `argv` and `env` are those that the upstream program would get. The
@@ -31,10 +32,15 @@ export interface ServiceContext {
   openServicePorts?: (ports: readonly number[]) => Promise<void>;
   /** Reports the ports of the node's tasks, now and whenever the agent opens others. */
   watchTaskPorts?: (listener: (ports: readonly number[]) => void) => Cancel;
+  /** Only a node with a load balancer has it. */
+  sharedHttpsPort?: SharedHttpsPort;
 }
 
 /** How the services of a node tell each other, and the port forwarder, about ports that come and go. */
-export type PortHooks = Pick<ServiceContext, 'openTaskPorts' | 'openServicePorts' | 'watchTaskPorts'>;
+export type PortHooks = Pick<
+  ServiceContext,
+  'openTaskPorts' | 'openServicePorts' | 'watchTaskPorts' | 'sharedHttpsPort'
+>;
 
 /** Why a service has ended by itself. Leaders exit when they lose leadership; the node host restarts them. */
 export interface ServiceExit {

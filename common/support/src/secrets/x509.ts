@@ -35,20 +35,25 @@ const authorityLifetimeMs = 20 * periodMs;
 /** The authority can only vouch for `domain` and the names below it, if the client checks a root's constraints; Java doesn't. */
 export async function createAuthority(domain: string, now = Date.now()): Promise<Authority> {
   const [key, serverKey] = await Promise.all([generateKey(), generateKey()]);
-  const self = toAuthorityParty(domain, key);
   const anyAddress = [8, 32].map((length) => sequence(encode(0x87, Buffer.alloc(length))));
   const nameConstraints = sequence(encode(0xa0, sequence(dnsName(domain))), encode(0xa1, ...anyAddress));
-  const certificate = signCertificate(
-    self,
-    self,
-    [now - periodMs - dayMs, now + authorityLifetimeMs],
-    [
-      extension(oids.basicConstraints, sequence(booleanTrue, encode(0x02, hex('00'))), true),
-      extension(oids.keyUsage, keyUsages.signCertificates, true),
-      extension(oids.nameConstraints, nameConstraints, true),
-    ],
-  );
-  return { certificate, key, serverKey };
+  const constraints = extension(oids.nameConstraints, nameConstraints, true);
+  return { certificate: signAuthorityCertificate(toAuthorityParty(domain, key), now, [constraints]), key, serverKey };
+}
+
+/**
+ * Creates an authority that signs these names and nothing else, since its key is discarded.
+ * @returns the authority's certificate, the servers' key, and a certificate for each name, all as PEM
+ */
+export async function signNamesOnce(
+  names: readonly string[],
+  now = Date.now(),
+): Promise<{ authority: string; serverKey: string; certificates: string[] }> {
+  const [key, serverKey] = await Promise.all([generateKey(), generateKey()]);
+  const issuer = toAuthorityParty('aliases', key);
+  const subject = { name: 'alias of devcluster', key: createPrivateKey(serverKey) };
+  const certificates = names.map((name) => signServerCertificate(subject, name, now, issuer));
+  return { authority: signAuthorityCertificate(issuer, now), serverKey, certificates };
 }
 
 /**
@@ -56,13 +61,18 @@ export async function createAuthority(domain: string, now = Date.now()): Promise
  * and after every restart, which matters because browsers remember their exceptions by the certificate.
  */
 export function issueCertificate(authority: Authority, domain: string, name: string, now = Date.now()): string {
-  return signServerCertificate(authority.serverKey, name, now, toAuthorityParty(domain, authority.key));
+  return signServerCertificate(
+    toBalancerParty(authority.serverKey),
+    name,
+    now,
+    toAuthorityParty(domain, authority.key),
+  );
 }
 
 /** @returns the given private key, or else a new one, followed by its self-signed certificate */
 export async function createSelfSigned(name: string, existingKey?: string, now = Date.now()): Promise<string> {
   const key = existingKey ?? (await generateKey());
-  return key + signServerCertificate(key, name, now);
+  return key + signServerCertificate(toBalancerParty(key), name, now);
 }
 
 async function generateKey(): Promise<string> {
@@ -77,11 +87,25 @@ function toAuthorityParty(domain: string, pem: string): Party {
   return { name: `${domain.slice(0, 40)} ${keyId(key).toString('hex', 0, 4)} (devcluster)`, key };
 }
 
-function signServerCertificate(key: string, name: string, now: number, issuer?: Party): string {
+const toBalancerParty = (pem: string): Party => ({ name: 'load balancer of devcluster', key: createPrivateKey(pem) });
+
+function signAuthorityCertificate(self: Party, now: number, constraints: readonly Buffer[] = []): string {
+  return signCertificate(
+    self,
+    self,
+    [now - periodMs - dayMs, now + authorityLifetimeMs],
+    [
+      extension(oids.basicConstraints, sequence(booleanTrue, encode(0x02, hex('00'))), true),
+      extension(oids.keyUsage, keyUsages.signCertificates, true),
+      ...constraints,
+    ],
+  );
+}
+
+function signServerCertificate(subject: Party, name: string, now: number, issuer = subject): string {
   const periodStart = now - (now % periodMs);
   const validity = [periodStart - dayMs, periodStart + 2 * periodMs] as const;
-  const subject = { name: 'load balancer of devcluster', key: createPrivateKey(key) };
-  return signCertificate(subject, issuer ?? subject, validity, [
+  return signCertificate(subject, issuer, validity, [
     extension(oids.basicConstraints, sequence(), true),
     extension(oids.subjectAltName, sequence(dnsName(name))),
   ]);

@@ -52,7 +52,7 @@ function serve(tasks: object[], given: Partial<ExtraNames>) {
     JSON.stringify({ leader: 'master@10.0.0.1:5050', slaves, frameworks: [{ name: 'marathon', tasks }] }),
   )!;
   const records = generateRecords(state, defaults, { masters: [], resolve: () => [], interfaces: () => [] });
-  const sources = { names, tasks: listRunningTasks(state, () => []), domain: 'mesos' };
+  const sources = { names, tasks: listRunningTasks(state, () => []), domain: 'mesos', ownAddress: agent };
   addExtraRecords(records, { ...sources, balancer: names.hasBalancer ? [balancer] : undefined });
   const zone = () => ({ config: defaults, records, serial: 1, extraNames: names });
   const query = async (name: string, type: 'A' | 'AAAA' | 'SRV' = 'A') => {
@@ -155,6 +155,21 @@ describe('an alias', () => {
     const { resolve } = serve([], { aliases: { 'db.example.com': '/shop/db' } });
     expect(await resolve('db.example.com')).toBe('NXDOMAIN');
     for (const other of ['www.example.com', 'constructor']) expect(await resolve(other)).toBe('SERVFAIL');
+  });
+
+  it('matches one label with `*`, and loses to an exact alias and to the name of a task', async () => {
+    const aliases = { '*.s3.test': '/a', 'b.s3.test': '/b', 'gone.s3.test': '/gone', '*.marathon.mesos': '/a' };
+    const { resolve, records } = serve([taskOf('/a', '10.0.0.21'), taskOf('/b', '10.0.0.22')], { aliases });
+    for (const name of ['X.s3.test', 'x.marathon.mesos']) expect(await resolve(name)).toEqual(['10.0.0.21']);
+    for (const name of ['b.s3.test', 'b.marathon.mesos']) expect(await resolve(name)).toEqual(['10.0.0.22']);
+    expect(await resolve('gone.s3.test')).toBe('NXDOMAIN');
+    for (const name of ['s3.test', 'x.y.s3.test']) expect(await resolve(name)).toBe('SERVFAIL');
+    expect(formatHostsFile('', records)).not.toContain('*');
+  });
+
+  it('leads to the own node if it begins with https://, even while its app does not run', async () => {
+    const { resolve } = serve([], { aliases: { 'https://pay.test:8443': '/mock', 'https://*.s3.test': 'minio' } });
+    for (const name of ['pay.test', 'x.s3.test']) expect(await resolve(name)).toEqual([agent]);
   });
 });
 

@@ -31,6 +31,7 @@ import { createSandboxGc, type SandboxGc } from './sandbox/gc.ts';
 import { createOutputBudget } from './sandbox/output-budget.ts';
 import { createOutputRecorder } from './sandbox/output-times.ts';
 import { createGracefulStops } from './tasks/graceful-stops.ts';
+import { createAliasTrust } from './tasks/node-trust.ts';
 import type { TaskTools } from './tasks/prepare.ts';
 import { createTaskProber } from './tasks/probe.ts';
 import { waitForRouter } from './tasks/router-wait.ts';
@@ -142,6 +143,7 @@ function createTools({ context, flags, scope, resources }: AgentBase): TaskTools
     prober: createTaskProber({ hosts: ['127.0.0.1', flags.ip], network, clock }),
     fetcher,
     waitForRouter: (signal) => waitForRouter(routerUrl, log, signal),
+    ...createAliasTrust(flags.secretsDir),
     resolveSecret: createSecretResolver(flags.secretsDir, resolvedSecrets),
     resolvedSecrets,
     workDir: flags.workDir,

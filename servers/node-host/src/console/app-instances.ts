@@ -4,11 +4,11 @@
  */
 
 import { buildAppPath } from '#protocols/marathon/id-routes';
-import { showKillingParameter } from '#protocols/marathon/killing';
 import type { ServerAddress } from '#support/net/server-address';
 import { type Cancel, type Clock, waitAtMost } from '#support/time/clock';
 import type { ServingTask } from '../proxies/request-log.ts';
 import { estimateStartUpEnd } from '../proxies/start-up.ts';
+import { fetchAliasInstances, fetchIfExists, isWorkloadId } from './alias-instances.ts';
 import { readJsonResponse, type ServiceClient } from './service-client.ts';
 import type { UnresponsiveCheck } from './unresponsive-nodes.ts';
 
@@ -16,7 +16,8 @@ export interface AppInstances {
   /**
    * Finds the usable instances of an app, in the order in which to try them. The order stays the same as long as they
    * work, since each instance only has the sessions of its own visitors.
-   * @param name the parts of the app's id from the last to the first: `web.shop` is `/shop/web`
+   * @param name the parts of the app's id from the last to the first: `web.shop` is `/shop/web`. The target of an alias is
+   * given by its id instead, and may also be a pod.
    * @param since if given, responses to requests that Marathon got before this monotonic time aren't reused
    * @returns undefined if the app doesn't exist
    * @throws HttpError if the request to Marathon fails
@@ -28,7 +29,7 @@ export interface AppInstances {
 
 export type AppInstance = ServerAddress & ServingTask;
 
-interface UsableInstances {
+export interface UsableInstances {
   app: string;
   instances: readonly AppInstance[];
   /** The explanation for the user in case `instances` is empty. */
@@ -115,7 +116,7 @@ function fetchFirstResponse(services: ServiceClient, clock: Clock, name: string)
   return new Promise<UsableInstances | undefined>((resolve, reject) => {
     const send = () => {
       cancel = clock.after(resendMs + clock.lagAllowanceMs(), send);
-      fetchUsableInstances(services, name).then(resolve, reject);
+      (isWorkloadId(name) ? fetchAliasInstances : fetchUsableInstances)(services, name).then(resolve, reject);
     };
     send();
   }).finally(() => cancel?.());
@@ -181,11 +182,6 @@ async function findApp(services: ServiceClient, name: string): Promise<App | und
   return match && fetchApp(services, match.id);
 }
 
-async function fetchApp(services: ServiceClient, id: string): Promise<App | undefined> {
-  const response = await services.marathon(`${buildAppPath(id)}?${showKillingParameter}`);
-  if (response.statusCode === 404) {
-    response.resume();
-    return undefined;
-  }
-  return (await readJsonResponse<{ app: App }>(response)).app;
+function fetchApp(services: ServiceClient, id: string): Promise<App | undefined> {
+  return fetchIfExists<{ app: App }>(services, buildAppPath(id)).then((body) => body?.app);
 }

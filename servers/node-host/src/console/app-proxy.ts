@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import { listTargetIds } from '#protocols/devcluster/extra-names';
 import { type HostClients, isFromHostMachine } from '#protocols/devcluster/host-clients';
 import { messageOf } from '#support/errors';
 import { type Exchange, type ProxyReply, sendReply, serveRequests } from '#support/http/relay/exchange';
@@ -9,6 +10,8 @@ import { isRepeatable, type RequestHead } from '#support/http/relay/request-head
 import { HttpError } from '#support/http/server';
 import type { Cancel } from '#support/time/clock';
 import { type RequestRecord, recordRequest } from '../proxies/request-log.ts';
+import { isWorkloadId } from './alias-instances.ts';
+import type { FindAlias } from './alias-server.ts';
 import {
   type AppConnection,
   type AppProxyDependencies,
@@ -18,10 +21,10 @@ import {
 } from './app-connections.ts';
 import { stripToken, type TokenRoute } from './token-route.ts';
 
-/** Forwards requests of browsers to apps by their names below `<cluster>.localhost`. */
+/** Forwards requests of browsers to apps by their names below `<cluster>.localhost`, and those of tasks by `https://` aliases. */
 export interface AppProxy {
-  /** Serves a client's connection until it ends. */
-  serve(client: Socket, onError: (error: unknown) => void): Promise<void>;
+  /** Serves a client's connection until it ends. @param findAlias is given if the client has called an alias */
+  serve(client: Socket, onError: (error: unknown) => void, findAlias?: FindAlias): Promise<void>;
 }
 
 /** While an instance hasn't responded, its node is probed at this interval. */
@@ -50,7 +53,9 @@ export function createAppProxy(
   const connect = async (visit: Visit): Promise<AppConnection | ProxyReply> => {
     try {
       const connection = await connectToApp(dependencies, visit);
-      return connection ?? { status: 404, text: `There is no app '${visit.name}'. See ${addresses.console}` };
+      // The caller of an alias would take a 404 for the response of the service.
+      const status = isWorkloadId(visit.name) ? 503 : 404;
+      return connection ?? { status, text: `There is no app '${visit.name}'. See ${addresses.console}` };
     } catch (error) {
       return toErrorReply(error);
     }
@@ -77,9 +82,7 @@ export function createAppProxy(
     }
   };
 
-  const handle = async (exchange: Exchange): Promise<void> => {
-    const name = readAppName(exchange.request, addresses);
-    if (typeof name !== 'string') return serveConsole(dependencies, addresses.tokenRoute, exchange, name);
+  const serveApp = async (exchange: Exchange, name: string): Promise<void> => {
     const record: RequestRecord = { exchange, startedAt: dependencies.clock.monotonic() };
     const reply = await forward({ name, record, failed: new Set() });
     if (reply) {
@@ -89,7 +92,22 @@ export function createAppProxy(
     }
     recordRequest(dependencies, record);
   };
-  return { serve: (client, onError) => serveRequests(client, { handle, onError }) };
+  const handle = async (exchange: Exchange): Promise<void> => {
+    const name = readAppName(exchange.request, addresses);
+    if (typeof name !== 'string') return serveConsole(dependencies, addresses.tokenRoute, exchange, name);
+    return serveApp(exchange, name);
+  };
+  const handleAlias = async (exchange: Exchange, findAlias: FindAlias): Promise<void> => {
+    const alias = findAlias(readHostName(exchange.request).replace(/\.$/, ''));
+    if (!alias) return sendReply(exchange, { status: 421, text: 'This host is no alias in `network.aliases`' });
+    const ids = listTargetIds(alias.target);
+    const isDeployed = ids.length > 1 && (await dependencies.instances.findUsable(ids[0]!).catch(() => true));
+    return serveApp(exchange, isDeployed ? ids[0]! : ids.at(-1)!);
+  };
+  return {
+    serve: (client, onError, findAlias) =>
+      serveRequests(client, { handle: findAlias ? (exchange) => handleAlias(exchange, findAlias) : handle, onError }),
+  };
 }
 
 /**
@@ -118,9 +136,11 @@ async function serveConsole(
   if (failure) sendReply(exchange, { status: 502, text: `The console doesn't respond: ${messageOf(failure)}` });
 }
 
+const readHostName = ({ host = '' }: RequestHead): string => host.replace(/:\d+$/, '').toLowerCase();
+
 /** Returns the name of the app that a request is for, or the reply if its host names no app. */
 function readAppName(request: RequestHead, { domain, console }: { domain: string; console: string }) {
-  const host = (request.host ?? '').replace(/:\d+$/, '').toLowerCase();
+  const host = readHostName(request);
   if (host === domain) return { status: 302, text: `The console is at ${console}`, location: console };
   // A page with another host name may have pointed it here to access the apps.
   if (!host.endsWith(`.${domain}`)) return { status: 421, text: `Apps are at http://APP.${domain}` };
@@ -189,6 +209,6 @@ function buildRequestHeaders({ client, request: { host = '', headers } }: Exchan
     ...mapHeaders(headers, (name, value) => (/^(x-forwarded-.*|forwarded)$/.test(name) ? undefined : value)),
     ...['X-Forwarded-For', client.socket.remoteAddress ?? ''],
     ...['X-Forwarded-Host', host],
-    ...['X-Forwarded-Proto', 'http'],
+    ...['X-Forwarded-Proto', 'encrypted' in client.socket ? 'https' : 'http'],
   ];
 }

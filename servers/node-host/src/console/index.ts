@@ -8,6 +8,7 @@ import { messageOf } from '#support/errors';
 import { createHttpServer, type Route } from '#support/http/server';
 import { createFailedRequestCounts, createFailedRequestsRoute } from '../proxies/failed-requests.ts';
 import { createFailover } from '../proxies/failover.ts';
+import { type FindAlias, serveHttpsAliases } from './alias-server.ts';
 import type { ConsoleServer } from './console.ts';
 
 /**
@@ -25,6 +26,7 @@ export const start: StartService = async (context) => {
   try {
     const apps = createAppsListener(settings, context, load, scope);
     await apps?.start();
+    await serveHttpsAliases(context, settings.listen.host, createClientHandler(context, load, scope), scope);
     const appRoutes = apps ? [apps.route, createFailedRequestsRoute(failedRequests)] : [];
     const refusalRelay = createRefusalRelay(readServerSettings(context.env).routerUrl);
     await listenForPages(settings, context, { load, routes: [...appRoutes, ...refusalRelay] }, scope);
@@ -69,23 +71,28 @@ async function listenForPages(
 function createAppsListener(settings: ConsoleSettings, context: ServiceContext, load: Load, scope: Scope) {
   const { apps, failover } = settings;
   if (!apps) return undefined;
-  const clients = new Set<Socket>();
-  const accept = (client: Socket) => {
-    clients.add(client);
-    client.on('error', () => {}).once('close', () => clients.delete(client));
-    const fail = (error: unknown) => {
-      context.log.error('request failed', { error: messageOf(error) });
-      client.destroy();
-    };
-    load().then(({ apps }) => apps.serve(client, fail), fail);
-  };
-  scope.defer(() => {
-    for (const client of clients) client.destroy();
-  });
+  const serve = createClientHandler(context, load, scope);
   const listen = async (port: number) => {
-    const server = createServer({ allowHalfOpen: true, noDelay: true }, accept);
+    const server = createServer({ allowHalfOpen: true, noDelay: true }, (client) => serve(client));
     await context.network.listen(server, { host: apps.host, port, forApps: true });
     return server;
   };
   return createFailover({ ownPort: apps.port, settings: failover, context, scope, listen });
+}
+
+/** Returns a function that passes a client to the proxy to apps, and owns its connection. */
+function createClientHandler({ log }: ServiceContext, load: Load, scope: Scope) {
+  const clients = new Set<Socket>();
+  scope.defer(() => {
+    for (const client of clients) client.destroy();
+  });
+  return (client: Socket, findAlias?: FindAlias): void => {
+    clients.add(client);
+    client.on('error', () => {}).once('close', () => clients.delete(client));
+    const fail = (error: unknown) => {
+      log.error('request failed', { error: messageOf(error) });
+      client.destroy();
+    };
+    load().then(({ apps }) => apps.serve(client, fail, findAlias), fail);
+  };
 }

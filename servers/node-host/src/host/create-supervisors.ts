@@ -113,6 +113,7 @@ function createPortHooks({ services }: HostSpec, forwarder: ForwarderLink | unde
   let taskPorts: readonly number[] = [];
   return {
     ...forwarding,
+    sharedHttpsPort: {},
     async openTaskPorts(ports) {
       taskPorts = ports;
       for (const listener of listeners) listener(ports);

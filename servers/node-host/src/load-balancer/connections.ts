@@ -1,6 +1,6 @@
 import { constants } from 'node:crypto';
 import type { Socket } from 'node:net';
-import { createServer as createTlsServer, type Server, type TLSSocket } from 'node:tls';
+import { createServer as createTlsServer, type Server, type TLSSocket, type TlsOptions } from 'node:tls';
 import { messageOf } from '#support/errors';
 import { type Exchange, type ProxyReply, sendReply, serveRequests } from '#support/http/relay/exchange';
 import { listValues } from '#support/http/relay/headers';
@@ -90,12 +90,24 @@ function peekFirstByte(balancer: Balancer, client: Socket, listener: (byte: numb
 
 async function openTlsServer(balancer: Balancer): Promise<Server> {
   const { loadTlsOptions } = await import('./certificate.ts');
-  const options = await loadTlsOptions(balancer.settings);
-  // Node.js has no server name for a resumed session of TLS 1.2. Without tickets, as in marathon-lb, none is resumed.
-  const secureOptions = constants.SSL_OP_NO_TICKET;
-  const server = createTlsServer({ ...options, secureOptions, ALPNProtocols: ['http/1.1', 'http/1.0'] }, (client) => {
+  const { sharedHttpsPort } = balancer.context;
+  const ownOptions = await loadTlsOptions(balancer.settings);
+  const options: TlsOptions = {
+    ...ownOptions,
+    // Node.js has no server name for a resumed session of TLS 1.2. Without tickets, as in marathon-lb, none is resumed.
+    secureOptions: constants.SSL_OP_NO_TICKET,
+    ALPNProtocols: ['http/1.1', 'http/1.0'],
+    SNICallback(name, done) {
+      const ofAlias = sharedHttpsPort?.aliasServer?.selectContext(name);
+      if (ofAlias || !ownOptions.SNICallback) done(null, ofAlias);
+      else ownOptions.SNICallback(name, done);
+    },
+  };
+  const server = createTlsServer(options, (client) => {
     client.allowHalfOpen = true;
-    serveHttp(balancer, client);
+    const aliasServer = sharedHttpsPort?.aliasServer;
+    if (aliasServer?.selectContext(client.servername || '')) aliasServer.serve(client);
+    else serveHttp(balancer, client);
   });
   // Node.js only reports a handshake that has timed out.
   return server.on('tlsClientError', (_, client) => client.destroy());

@@ -2,6 +2,7 @@
 
 import { isIP } from 'node:net';
 import type { ReadAliases } from '#protocols/devcluster/alias-file';
+import { findAlias, matchesAliasHost } from '#protocols/devcluster/aliases';
 import { isHostName } from '#protocols/marathon-lb/labels';
 import type { BalancerSettings } from '#protocols/marathon-lb/settings';
 import { isClusterHostName } from '#support/http/host-names';
@@ -146,7 +147,7 @@ function isKnownName(routes: Routes, name: string, { browsers, clusterNames, rea
   if (isClusterHostName(name) || name.endsWith(`.${browsers.domain}`) || routes.byHost.has(name)) return true;
   if (clusterNames.some((known) => known.startsWith('.') && name.endsWith(known))) return true;
   const aliases = readAliases?.();
-  return aliases ? Object.hasOwn(aliases, name) : clusterNames.includes(name);
+  return aliases ? findAlias(aliases, name) !== undefined : clusterNames.some((known) => matchesAliasHost(known, name));
 }
 
 const isLocalName = (name: string): boolean => name === 'localhost' || isIP(name.replace(/^\[|\]$/g, '')) !== 0;

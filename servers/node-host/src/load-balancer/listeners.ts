@@ -93,15 +93,16 @@ function describeListenError(error: unknown): string {
  * As in marathon-lb, the port of an app without healthy instances is closed. In HTTP mode, an app with only unhealthy
  * tasks keeps its port, which responds with 503.
  */
-function listDesiredPorts({ settings, routes }: Balancer, taskPorts: readonly number[]): number[] {
+function listDesiredPorts({ settings, routes, context }: Balancer, taskPorts: readonly number[]): number[] {
   if (!settings.ports) return [];
-  // `isReplaced` means that the user runs their own marathon-lb, which needs all ports except those of VIPs.
+  // `isReplaced` means that the user runs their own marathon-lb, which needs all ports except those of VIPs and aliases.
   const backendPorts = [...routes.byPort].flatMap(([port, { service, instances, hasTasks }]) => {
     const isServed = instances.length > 0 || (hasTasks && service?.mode === 'http');
     return isServed && !(service && routes.isReplaced) ? port : [];
   });
   const isOwn = (port: number) => port === settings.ports?.http || !routes.byPort.has(port);
-  const frontendPorts = routes.isReplaced ? [] : Object.values(settings.ports).filter(isOwn);
+  const isOfAlias = (port: number) => context.sharedHttpsPort?.aliasServer?.ports.includes(port);
+  const frontendPorts = Object.values(settings.ports).filter(routes.isReplaced ? isOfAlias : isOwn);
   const takenPorts = new Set([...settings.reservedPorts, ...taskPorts, ...routes.taskPorts]);
   return [...frontendPorts, ...backendPorts].filter((port) => !takenPorts.has(port));
 }

@@ -11,7 +11,7 @@ import { sleep } from '#support/async/retry';
 import { messageOf } from '#support/errors';
 import { httpJson, httpStream } from '#support/http/client';
 import { tryInTurn } from '#support/http/failover';
-import type { Workloads } from './tasks.ts';
+import type { Workloads } from '../proxies/backend-tasks.ts';
 
 const eventTypes: readonly MarathonEventType[] = [
   'api_post_event',

@@ -9,8 +9,8 @@ import { type BalancerService, comparePrecedence, listBalancerServices } from '#
 import type { BalancerSettings } from '#protocols/marathon-lb/settings';
 import { messageOf } from '#support/errors';
 import { groupByEach } from '#support/values/group-by';
+import { type BackendTask, readTasks, type Workloads } from '../proxies/backend-tasks.ts';
 import type { ServingTask } from '../proxies/request-log.ts';
-import { type BackendTask, readTasks, type Workloads } from './tasks.ts';
 
 export interface BackendInstance extends ServingTask {
   host: string;

@@ -1,5 +1,7 @@
 // Decides what the router opens, and which addresses a task gets for a name.
+
 import { createHash } from 'node:crypto';
+import { matchesAliasHost } from '#protocols/devcluster/aliases';
 import {
   type AllowedHost,
   isHostListed,
@@ -68,7 +70,7 @@ export function isReachable(
   { allowed, aliases = [] }: Pick<RouterSettings, 'allowed' | 'aliases'>,
   { host, port }: { host: string; port: number },
 ): boolean {
-  return aliases.includes(host) || isHostListed(allowed, host, port);
+  return aliases.some((alias) => matchesAliasHost(alias, host)) || isHostListed(allowed, host, port);
 }
 
 function selectPatternsFor<Entry extends AllowedHost>(entries: readonly Entry[], name: string): Entry[] {

@@ -1,6 +1,7 @@
 // Finds the unlisted outside names that tasks have failed to resolve, as a company's inner names fail off its VPN. A
 // placeholder would end a resolver's search too early, so such a look-up still fails. Only Mesos-DNS sees who has asked,
 // and can sort out the search domains.
+import { matchesAliasHost } from '#protocols/devcluster/aliases';
 import { isHostListed } from '#protocols/devcluster/allowed-hosts';
 import { isDcosName } from '#protocols/devcluster/extra-names';
 import { type FailedLookup, failedLookupsPath } from '#protocols/devcluster/failed-lookups';
@@ -17,7 +18,10 @@ export function isUnlistedOutsideName(
   name: string,
 ): boolean {
   // The domain also stands in the middle of a cluster's name to which a resolver has added a search domain.
-  const isOwn = `${name}.`.includes(`.${dns?.domain}.`) || isDcosName(name) || aliases.includes(name);
+  const isOwn =
+    `${name}.`.includes(`.${dns?.domain}.`) ||
+    isDcosName(name) ||
+    aliases.some((alias) => matchesAliasHost(alias, name));
   return outsideName.test(name) && !isOwn && !isHostListed(allowed, name);
 }
 

@@ -1,7 +1,7 @@
 // Turns the connections that the router of an isolated cluster has refused into incidents.
 import type { RefusedConnection } from '#protocols/devcluster/refused-connections';
 import type { Workload } from '#protocols/marathon/workload';
-import { describeRefusal, type Refusal, refusalHint } from '../../diagnosis/refusal-text.ts';
+import { describeRefusal, formatRefusalHint, type Refusal } from '../../diagnosis/refusal-text.ts';
 import { listCurrentRefusals, type RefusalContext, readConfigVersion } from '../../diagnosis/refusals.ts';
 import type { IncidentOf } from '../types.ts';
 import { toIdPart } from './id-part.ts';
@@ -45,6 +45,6 @@ function toIncident(refusal: Refusal, workload: Workload | undefined): IncidentO
     firstAt: new Date(firstAt).toISOString(),
     lastAt: new Date(lastAt).toISOString(),
     sentence: describeRefusal(refusal),
-    observations: [{ rule: 'refused', remedy: refusalHint }],
+    observations: [{ rule: 'refused', remedy: formatRefusalHint([refusal]) }],
   };
 }

@@ -1,5 +1,7 @@
 // Proposes a catalog entry, or the cluster's own server, for each server that apps expect and no app provides.
+
 import { isIPv4 } from 'node:net';
+import { findAlias } from '#protocols/devcluster/aliases';
 import { splitWords } from '#support/text/split-words';
 import type { ClusterConfig } from '../../../config/types.ts';
 import { formatCatalogPlaceholder } from '../../definitions/catalog-values.ts';
@@ -96,7 +98,7 @@ function createServedCheck(workloads: readonly ParsedDefinition[], { unsolved, c
   const openFields = new Set(unsolved.map(({ app, field }) => `${app} ${field}`));
   return (need: ServiceNeed): boolean => {
     const { host = '', workload, field } = need;
-    if (Object.hasOwn(config.network.aliases ?? {}, host)) return true;
+    if (findAlias(config.network.aliases, host)) return true;
     if (!canBeAlias(need)) return need.kind.isOwn === true && /^127\.|localhost/.test(host);
     if (need.isUnchecked && isOutsideName(host, config)) return false;
     return host.includes('.')

@@ -1,5 +1,6 @@
 /** Finds and replaces the addresses of other apps in an intercepted app's variables. */
 
+import { findAlias } from '#protocols/devcluster/aliases';
 import { parseAliasTarget } from '#protocols/devcluster/extra-names';
 import { mangleRfc1123 } from '#protocols/dns/labels';
 import { hostnameOf } from '#protocols/marathon/definition/path-id';
@@ -75,9 +76,9 @@ export function formatAddress({ host, port }: HostAndPort): string {
 export function findPortsOfHost(
   host: string,
   apps: readonly AppDefinition[],
-  { aliases = {}, domain }: { aliases?: Readonly<Record<string, string>> | undefined; domain: string },
+  { aliases, domain }: { aliases?: Readonly<Record<string, string>> | undefined; domain: string },
 ): number[] {
-  const [, aliasTarget] = Object.entries(aliases).find(([alias]) => alias.toLowerCase() === host) ?? [];
+  const aliasTarget = findAlias(aliases, host)?.target;
   const target = aliasTarget === undefined ? { name: host } : parseAliasTarget(aliasTarget, domain);
   if ('ids' in target)
     return listFixedPorts(

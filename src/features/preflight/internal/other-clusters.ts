@@ -1,5 +1,6 @@
 /** Finds the URLs of another cluster's apps in a definition whose tasks run in Docker. */
 
+import { findAlias } from '#protocols/devcluster/aliases';
 import { describeBrowserName, findBrowserName, proposeTaskName } from '../../diagnosis/browser-names.ts';
 import { listAddresses } from '../addresses.ts';
 import { createFinding } from '../findings.ts';
@@ -15,11 +16,11 @@ export function checkOtherClusterUrls(
   { config, plan }: LocalCluster,
 ): Finding[] {
   if (plan?.runtime !== 'docker') return [];
-  const { domain, aliases = {} } = config.network;
+  const { domain, aliases } = config.network;
   return listAddresses(workload).flatMap(({ host, port, field }) => {
     const name = findBrowserName(host);
     if (!name || port === undefined || name.cluster === config.name || browserVariable.test(field)) return [];
-    if (Object.keys(aliases).some((alias) => alias.toLowerCase() === host)) return [];
+    if (findAlias(aliases, host)) return [];
     const others = all.filter(({ id }) => id !== workload.id).map(({ spec }) => spec);
     const [problem, remedy] = [describeBrowserName(name), proposeTaskName(name, others, domain)];
     return createFinding(workload, { kind: 'address', field, problem, remedy });

@@ -1,4 +1,5 @@
 /** Proposes aliases for names that no check can prove to be needed, because images may call them too. */
+import { findAlias } from '#protocols/devcluster/aliases';
 import { maxAliases } from '../../../config/rules.ts';
 import type { ClusterConfig } from '../../../config/types.ts';
 import { createFinding, setting } from '../findings.ts';
@@ -19,7 +20,7 @@ export function proposeAliases(
     // A service's own name matters more than the names with its tags.
     .toSorted(([a], [b]) => a.split('.').length - b.split('.').length);
   const findings = [...listShortNames(workloads), ...registeredNames]
-    .filter(([name]) => !Object.hasOwn(aliases, name))
+    .filter(([name]) => !findAlias(aliases, name))
     .map(([name, workload]) => {
       const fix = setting(['network', 'aliases', name], workload.id);
       return createFinding(workload, { kind: 'address', field: 'id', problem: 'apps may call it by this name', fix });

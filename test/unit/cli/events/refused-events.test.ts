@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { refusedConnectionsPath } from '#protocols/devcluster/refused-connections';
 import { encodeServerSettings } from '#protocols/devcluster/server-settings';
-import { refusalHint } from '../../../../src/features/diagnosis/refusal-text.ts';
+import { formatRefusalHint } from '../../../../src/features/diagnosis/refusal-text.ts';
 import { servicesOf } from '../../../../src/topology/services.ts';
 import { startStubServer } from '../../../support/stub-server.ts';
 import { createProject, recordCluster, startCommand } from '../recorded-cluster.ts';
@@ -40,7 +40,7 @@ it("prints an app's refusals within --since, with the hint", async () => {
   const { output, exitCode } = await startEvents(['--since', '1h', '--app', '/api']);
   expect(await exitCode, output.stderr).toBe(0);
   expect(output.stdout.slice('00:00:00 '.length)).toBe(
-    `refused /api: its connection to \`db.test:443\` was refused, since \`network.allowed\` doesn't list it. ${refusalHint}\n`,
+    `refused /api: its connection to \`db.test:443\` was refused, since \`network.allowed\` doesn't list it. ${formatRefusalHint([{ host: 'db.test', port: 443, protocol: 'tcp' }])}\n`,
   );
 });
 

@@ -1,7 +1,7 @@
 // What incidents and diagnoses make of the connections that an isolated cluster has refused.
 import { describe, expect, it } from 'vitest';
 import type { RefusedConnection } from '#protocols/devcluster/refused-connections';
-import { refusalHint } from '../../../../src/features/diagnosis/refusal-text.ts';
+import { formatRefusalHint } from '../../../../src/features/diagnosis/refusal-text.ts';
 import { collectIncidents } from '../../../../src/features/incidents/collect.ts';
 import { createApp, createTask, formatDiagnosisOf, startedAt, taskId } from '../failing-apps.ts';
 import { createFakeEvidence } from '../fake-evidence.ts';
@@ -37,7 +37,7 @@ describe('an incident', () => {
         app: '/web',
         kind: 'refused',
         sentence: "its connection to `db.test:5432` was refused, since `network.allowed` doesn't list it",
-        observations: [{ remedy: refusalHint }],
+        observations: [{ remedy: formatRefusalHint([]) }],
       },
     ]);
   });
@@ -95,7 +95,7 @@ describe('a diagnosis', () => {
 
   it("names the app's refused connection, with the hint", async () => {
     expect(await diagnose([refuse([own])])).toContain(
-      `Its connection to \`db.test:5432\` was refused, since \`network.allowed\` doesn't list it.\n  Fix: ${refusalHint}`,
+      `Its connection to \`db.test:5432\` was refused, since \`network.allowed\` doesn't list it.\n  Fix: ${formatRefusalHint([])}`,
     );
   });
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { encodeServerSettings } from '#protocols/devcluster/server-settings';
-import { refusalHint } from '../../../../src/features/diagnosis/refusal-text.ts';
+import { formatRefusalHint } from '../../../../src/features/diagnosis/refusal-text.ts';
 import { fetchRefusalHint } from '../../../../src/features/jobs/refusal-hint.ts';
 import { startStubServer } from '../../../support/stub-server.ts';
 
@@ -19,7 +19,7 @@ async function fetchHint(tasksByHost: Record<string, object[]>, command = ['migr
 
 it("names a job's own refusals, with the hint", async () => {
   expect(await fetchHint({ 'db.test': [job], 'mail.test': [neighbour] })).toBe(
-    `Its connection to \`db.test:80\` was refused, since \`network.allowed\` doesn't list it.\n${refusalHint}`,
+    `Its connection to \`db.test:80\` was refused, since \`network.allowed\` doesn't list it.\n${formatRefusalHint([])}`,
   );
 });
 

@@ -47,3 +47,8 @@ it("still proposes the alias for an app's virtual host", async () => {
   const definition = app({ labels, portDefinitions: [{ port: 0 }], env: { URL: 'http://shop.example.com' } });
   expect(await listWarnings(definition, [])).toEqual([expect.stringMatching(/nothing serves shop.*\n.*marathon-lb/)]);
 });
+
+it('advises an https:// alias for an https:// address that leads out of an open cluster', async () => {
+  const [warning] = await listWarnings(app({ env: { PAY: 'https://pay.example.org/v1' } }), undefined);
+  expect(warning).toContain('https://pay.example.org');
+});

@@ -14,6 +14,7 @@ export async function readContainerFileHead(
   engine: EngineConnection,
   container: string,
   path: string,
+  maxBytes = fileHeadBytes,
 ): Promise<FileHead | undefined> {
   const request = (method: string, file: string) => {
     const url = `/containers/${encodeURIComponent(container)}/archive?path=${encodeURIComponent(file)}`;
@@ -29,7 +30,7 @@ export async function readContainerFileHead(
     const { mode } = stat.linkTarget ? await statFile(stat.linkTarget) : stat;
     const isFolder = (mode & folderBit) !== 0;
     const archive = isFolder ? undefined : await request('GET', stat.linkTarget || path);
-    const bytes = (archive && (await readFirstFile(archive, fileHeadBytes))) ?? Buffer.alloc(0);
+    const bytes = (archive && (await readFirstFile(archive, maxBytes))) ?? Buffer.alloc(0);
     return { isFolder, mode, bytes };
   } catch (error) {
     if (error instanceof EngineError && error.status === 404) return undefined;

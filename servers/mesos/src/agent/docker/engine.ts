@@ -137,7 +137,7 @@ export interface AgentDockerClient {
   /** Runs a command in the container, and returns its whole standard output. */
   captureExec(container: string, command: ExecCommand, signal: AbortSignal): Promise<string>;
   /** Reads the first bytes of a file. @returns undefined when it doesn't exist */
-  readFileHead(container: string, path: string): Promise<FileHead | undefined>;
+  readFileHead(container: string, path: string, maxBytes?: number): Promise<FileHead | undefined>;
   stats(container: string): Promise<EngineStats>;
   /** Lists the container's processes, with the network namespace of each. */
   processes(container: string): Promise<ContainerProcesses>;
@@ -218,7 +218,7 @@ export function createAgentDockerClient(socketPath: string): AgentDockerClient {
     exec: (container, command, signal) => execInTaskContainer(engine, container, command, signal),
     open: (container, command, size) => openExecSession(engine, container, command, size),
     captureExec: (container, command, signal) => captureExec(engine, container, command, signal),
-    readFileHead: (container, path) => readContainerFileHead(engine, container, path),
+    readFileHead: (container, path, maxBytes) => readContainerFileHead(engine, container, path, maxBytes),
     async stats(container) {
       const path = `${containerPath(container)}/stats?stream=false&one-shot=true`;
       return (await callEngine<EngineStats>(engine, 'GET', path, { timeoutMs: 2000 })) ?? {};

@@ -16,6 +16,7 @@ import { ExecutorError } from '../tasks/lifecycle.ts';
 import { prepareSandbox } from '../tasks/prepare.ts';
 import type { TaskSpec } from '../tasks/task-spec.ts';
 import { chownVolumes, readSecret } from '../tasks/volumes.ts';
+import { addAliasTrust } from './alias-trust.ts';
 import { createTaskContainer, toDockerRunExitCode } from './create-container.ts';
 import { inspectNodeContainer } from './group-network.ts';
 import { startJobOutputCopy, stopJobOutputCopy } from './job-output.ts';
@@ -173,9 +174,11 @@ async function createAndStartContainer(
   onStarting: () => void,
 ): Promise<Pick<RunningContainer, 'id'>> {
   const { docker, spec } = task;
+  const fillTrustStores = await addAliasTrust(task, taskContainer.request, signal);
   // Swarm looks for the container at the task's first status update, so that is only sent now. If the engine rejects
   // the request, the failure still follows that update.
   const id = await createTaskContainer(docker, spec.containerId, taskContainer, signal).finally(onStarting);
+  await fillTrustStores?.(id);
   signal.throwIfAborted();
   const { launchTimeoutMs } = docker.flags;
   const attach = () => startJobOutputCopy(spec.directory, (stop) => docker.engine.attach(id, stop));

@@ -22,6 +22,11 @@ export function createProcessTaskRunner(tools: TaskTools, spec: TaskSpec): TaskR
   const ended = Promise.withResolvers<TaskEnd>();
   let runningCommand: RunningCommand | undefined;
 
+  const readTaskVariables = async (): Promise<ProcessEnvironment> => {
+    const variables = await readVariables(command, tools.resolveSecret);
+    return { ...variables, ...(await tools.prepareProcessTrust({ ...spec.environment, ...variables })) };
+  };
+
   const follow = (started: RunningCommand, variables: ProcessEnvironment): StartedTask => {
     runningCommand = started;
     void started.exited.then(async (commandEnd) => ended.resolve(await toTaskEnd(spec, commandEnd)));
@@ -38,7 +43,7 @@ export function createProcessTaskRunner(tools: TaskTools, spec: TaskSpec): TaskR
         await chownVolumes(task, user, tools, killed);
         if (hasSecretFiles(task)) await tools.chownTree(secretsFolder, user, killed);
       }
-      const variables = await readVariables(command, resolveSecret);
+      const variables = await readTaskVariables();
       const environment = addCommandVariables(spec.environment, variables);
       // Further commands in the task need its environment. /proc only shows it on Linux, and not always for another
       // user.
@@ -58,7 +63,7 @@ export function createProcessTaskRunner(tools: TaskTools, spec: TaskSpec): TaskR
     async resume({ rebooted, stopped }) {
       const record = await recoverCommandRecord(tools, directory, rebooted);
       if (record && !record.end) {
-        const variables = await readVariables(command, tools.resolveSecret).catch(() => ({}));
+        const variables = await readTaskVariables().catch(() => ({}));
         return follow(tools.commands.adopt(directory, record.leader), variables);
       }
       await tools.commands.killSandboxProcesses(directory);

@@ -1,6 +1,9 @@
 // Decides whether the fetcher requests a URL directly or through a proxy.
+
 import { networkInterfaces } from 'node:os';
 import { dirname, join } from 'node:path';
+import { readAliasCertificates } from '#protocols/devcluster/alias-certificates';
+import { type Aliases, listAliases, matchesAliasHost } from '#protocols/devcluster/aliases';
 import { isDcosName } from '#protocols/devcluster/extra-names';
 import {
   type FetchSettings,
@@ -47,13 +50,14 @@ export async function readRouteSettings(
   };
   const stored = await readNodeFile<FetchSettings>(nodeFiles.fetchSettings);
   const withPasswords = await readNodeFile<Record<string, string>>(nodeFiles.proxyPasswords);
-  const aliases = Object.keys((await readNodeFile<object>(nodeFiles.aliases)) ?? {});
+  const aliases = listAliases(await readNodeFile<Aliases>(nodeFiles.aliases)).map(({ host }) => host);
+  const ofAliases = secretsDir ? await readAliasCertificates(dirname(secretsDir)) : undefined;
   const isInContainer = readServerSettings(env).nodeContainer !== undefined;
   // All networks of a node's container are the cluster's, and tasks have their addresses in them.
   const interfaces = isInContainer ? Object.values(networkInterfaces()).flat() : [];
   return {
     variables: { ...stored?.shellVariables, ...selectProxyVariables({ ...env, ...withPasswords }) },
-    certificates: stored?.certificates,
+    certificates: [stored?.certificates, ofAliases?.authority].filter(Boolean).join('\n') || undefined,
     clusterHosts: [...(stored?.clusterHosts ?? []), ...aliases, ...interfaces.flatMap((each) => each?.cidr ?? [])],
     isInContainer,
   };
@@ -82,5 +86,9 @@ export function chooseRoute(target: URL, { variables, clusterHosts, isInContaine
 /** An alias stands only for itself, not for the names below it. */
 function isClusterHost(host: string, clusterHosts: readonly string[]): boolean {
   const ranges = clusterHosts.filter((entry) => entry.startsWith('.') || entry.includes('/'));
-  return clusterHosts.includes(host) || isDcosName(host) || isExemptFromProxy(host, [...loopbackHosts, ...ranges]);
+  return (
+    clusterHosts.some((entry) => matchesAliasHost(entry, host)) ||
+    isDcosName(host) ||
+    isExemptFromProxy(host, [...loopbackHosts, ...ranges])
+  );
 }

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { RouteTarget } from '../../../src/load-balancer/frontends.ts';
 import { buildResponseHeaders } from '../../../src/load-balancer/headers.ts';
 import { buildRoutes } from '../../../src/load-balancer/routes.ts';
-import type { Workloads } from '../../../src/load-balancer/tasks.ts';
+import type { Workloads } from '../../../src/proxies/backend-tasks.ts';
 import { appWith } from '../../conformance/load-balancer/harness.ts';
 
 const apps = [appWith('/api', 10_000, { HAPROXY_0_VHOST: 'api.test,cdn.test' }, [])];

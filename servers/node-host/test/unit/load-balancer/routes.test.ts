@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { type IncomingCall, routeCall } from '../../../src/load-balancer/frontends.ts';
 import { listRouteEntries } from '../../../src/load-balancer/route-table.ts';
 import { buildRoutes } from '../../../src/load-balancer/routes.ts';
-import { readTasks, type Workloads } from '../../../src/load-balancer/tasks.ts';
+import { readTasks, type Workloads } from '../../../src/proxies/backend-tasks.ts';
 import { appWith, taskAt } from '../../conformance/load-balancer/harness.ts';
 
 const routeSettings = { address: '127.0.0.1', reachesContainers: false, servesVips: true };

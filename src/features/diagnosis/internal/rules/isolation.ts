@@ -1,7 +1,7 @@
 // Explains that an isolated cluster has kept a task from reaching an outside host.
 
 import type { SuspectTask } from '#protocols/devcluster/refused-connections';
-import { describeRefusalFor, refusalHint } from '../../refusal-text.ts';
+import { describeRefusalFor, formatRefusalHint } from '../../refusal-text.ts';
 import type { RuleResult, Situation } from './types.ts';
 
 const maxRefusals = 3;
@@ -13,5 +13,8 @@ export function findRefusedConnections({ refusals = [], workload, task }: Situat
   const shared = refusals.filter(({ suspects }) => suspects.some(({ id }) => id === task?.id));
   const shown = (own.length > 0 ? own : shared).toSorted((a, b) => b.lastAt - a.lastAt).slice(0, maxRefusals);
   if (shown.length === 0) return undefined;
-  return { fact: shown.map((refusal) => describeRefusalFor(refusal, isOwn)).join(' '), remedy: refusalHint };
+  return {
+    fact: shown.map((refusal) => describeRefusalFor(refusal, isOwn)).join(' '),
+    remedy: formatRefusalHint(shown),
+  };
 }

@@ -1,5 +1,7 @@
 // Decides, without a lookup, at which address a task reaches a host, if another cluster could have that address.
+
 import { isIPv4 } from 'node:net';
+import { findAlias } from '#protocols/devcluster/aliases';
 import { dcosDomain } from '#protocols/marathon/vips';
 import type { ClusterConfig } from '../../../../config/types.ts';
 import type { ClusterPlan } from '../../../../topology/types.ts';
@@ -25,7 +27,7 @@ export function resolveHost(written: string, { plan, config, hosts }: TaskNetwor
   const isClusterName =
     [`.${plan.domain}`, dcosDomain].some((ending) => written.endsWith(ending)) ||
     plan.nodes.some(({ name }) => name === written) ||
-    Object.keys(config.network.aliases ?? {}).some((alias) => alias.toLowerCase() === written);
+    findAlias(config.network.aliases, written) !== undefined;
   if (isClusterName) return ownAddresses.includes(sharedAddress) ? sharedAddress : undefined;
   const host = hosts.get(written) ?? written;
   // A container has loopback addresses of its own, and reaches those of the machine by a name.

@@ -45,6 +45,7 @@ function createAgent(launchCommand: () => Promise<RunningCommand>, onExecutorEnd
       commands: { launch: launchCommand },
       userIds: async () => undefined,
       waitForRouter: async () => {},
+      prepareProcessTrust: async () => ({}),
     },
     updates: { added: () => {} },
     outputBudget: { watch() {}, finish() {} },

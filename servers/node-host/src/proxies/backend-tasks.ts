@@ -1,7 +1,7 @@
 import type { PodInstanceStatus, PodStatus } from '#protocols/marathon/pods';
 import type { AppInfo, Task } from '#protocols/marathon/types';
 import { selectClosestAddress } from '#support/net/closest-address';
-import { estimateStartUpEnd, startUpMs } from '../proxies/start-up.ts';
+import { estimateStartUpEnd, startUpMs } from './start-up.ts';
 
 /** What Marathon runs. Pods are only read for their VIPs. */
 export interface Workloads {
