@@ -46,7 +46,11 @@ function listKeys(key, node) {
 }
 
 function listNestedKeys(path, node) {
-  if (node.anyOf) return node.anyOf.flatMap((choice) => listNestedKeys(path, choice));
+  if (node.anyOf) {
+    // Several alternatives may have the same key.
+    const rows = node.anyOf.flatMap((choice) => listNestedKeys(path, choice));
+    return rows.filter((row, i) => rows.findLastIndex((other) => other.path === row.path) === i);
+  }
   if (node.items) return listNestedKeys(`${path}[]`, node.items);
   if (node.additionalProperties) return listNestedKeys(`${path}.NAME`, node.additionalProperties);
   return Object.entries(node.properties ?? {}).flatMap(([key, child]) => [

@@ -126,14 +126,20 @@ const catalogItem = z.strictObject({
   options: optionalKey(z.record(key(), scalar()), 'The options that `catalog show` lists'),
 });
 
-const secretSource = z.union([
-  z.strictObject({
-    file: withDescription(z.string(), "The file that holds the secret's value, relative to devcluster.yml"),
-  }),
-  z.strictObject({
-    env: withDescription(z.string(), "The environment variable that holds the secret's value"),
-    fallbackEnv: optionalKey(z.string(), "The variable that is read if the one in env isn't set"),
-  }),
+const secretFile = {
+  file: withDescription(z.string(), "The file that holds the secret's value, relative to devcluster.yml"),
+};
+const secretVariable = {
+  env: withDescription(z.string(), "The environment variable that holds the secret's value"),
+  fallbackEnv: optionalKey(z.string(), "The variable that is read if the one in env isn't set"),
+};
+const secretSource = z.union([z.strictObject(secretFile), z.strictObject(secretVariable)]);
+
+const secretDefault = 'The value if neither a source nor `secret set` gives one. It never reaches a target';
+const configuredSecret = z.union([
+  z.strictObject({ ...secretFile, default: optionalKey(z.string(), secretDefault) }),
+  z.strictObject({ ...secretVariable, default: optionalKey(z.string(), secretDefault) }),
+  z.strictObject({ default: withDescription(z.string(), secretDefault) }),
 ]);
 
 const pathPatterns = () => z.array(filledText()).check(z.minLength(1, 'must not be empty'));
@@ -267,7 +273,7 @@ const structures: Partial<Record<SettingPath, z.ZodMiniType>> = {
   variables: z.record(variableName(), z.unknown()),
   patches: z.array(patch),
   catalog: z.array(z.union([entryName(), catalogItem])),
-  secrets: z.record(key(), secretSource),
+  secrets: z.record(key(), configuredSecret),
 };
 
 function schemaOf(path: SettingPath, setting: SettingKind): z.ZodMiniType {

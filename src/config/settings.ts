@@ -301,7 +301,7 @@ export const settings = {
   secrets: {
     kind: 'structure',
     default: {},
-    description: 'Secrets by name, each read from a file or a variable when an app needs it',
+    description: 'Secrets by name, each read from a file or a variable when an app needs it, or with a default',
   },
   seed: {
     kind: 'text',

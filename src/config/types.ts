@@ -125,7 +125,7 @@ export interface ClusterConfig {
   /** Entries of the catalog that the apps need, such as `postgres`: names, folders or git URLs. */
   catalog: readonly (string | CatalogItem)[];
   samples: boolean;
-  secrets: Readonly<Record<string, SecretSource>>;
+  secrets: Readonly<Record<string, ConfiguredSecret>>;
   /** Makes the random choices of embedded services repeatable. */
   seed?: string | undefined;
   timeouts: TimeoutConfig;
@@ -210,8 +210,11 @@ export interface Patch {
   remove?: readonly string[] | undefined;
 }
 
-/** Where to read a secret's value when an app needs it; a configuration never contains the values themselves. */
+/** Where to read a secret's value when an app needs it. */
 export type SecretSource = { file: string } | { env: string; fallbackEnv?: string | undefined };
+
+/** A secret of the cluster. Its `default` applies if neither its source nor `secret set` gives a value. */
+export type ConfiguredSecret = (SecretSource & { default?: string | undefined }) | { default: string };
 
 type Optional<T> = { -readonly [K in keyof T]?: T[K] | undefined };
 

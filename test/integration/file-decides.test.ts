@@ -27,7 +27,7 @@ it("fails while a secret's file is missing, unless a value is given in its place
   useFile('live.key');
   await shell.run('up', '--json').json();
   useFile('missing.key');
-  expect((await shell.run('deploy')).stderr).toContain('Correct `file` under `secrets`');
+  expect((await shell.run('deploy')).stderr).toContain('Provide the file missing.key');
   expect(await deploy()).toBe('SECRET_MISSING');
   await shell.with({ input: 'by-hand' }).spawn('secret', 'set', 'KEY', '--json').json();
   expect(await deploy()).toBeUndefined();

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished } from 'vitest';
+import { openSecretStore } from '../../src/features/secrets/cluster-secrets.ts';
 import { skipped, skippedWithout } from '../support/skipped.ts';
 import { noTerminal, openTerminal } from '../support/terminal.ts';
 import { observeTasks } from '../support/twelve-apps.ts';
@@ -29,7 +30,7 @@ describe.skipIf(skipped(missing === undefined, 'onboarding', missing ?? ''))('on
       cwd: workspace.folder,
       env: workspace.environment,
     });
-    for (const name of ['CONFIGURED', 'OF_NO_APP', 'UNCONFIGURED']) {
+    for (const name of ['CONFIGURED', 'UNCONFIGURED', 'OF_NO_APP']) {
       await terminal.sees(`Value of ${name}:`);
       terminal.type(`the-${name}\r`);
     }
@@ -176,9 +177,11 @@ describe('onboarding again', { tags: ['release'] }, () => {
     expect(await observe('up')).toEqual({ started: [], ended: [] });
   });
 
+  /** Whether a secret is text only shows once the cluster runs. */
   const stopAtSecret = async (workspace: Workspace) => {
     await writeProjectWithSecret(workspace, true);
-    expect((await workspace.run('up')).stderr).toContain("there is no secret 'KEY'");
+    await openSecretStore({ env: workspace.environment }, workspace.cluster).set('KEY', Buffer.of(255));
+    expect((await workspace.run('up')).stderr).toContain("The secret 'KEY' is not text");
   };
   const upAndListApps = async (workspace: Workspace) => {
     await workspace
@@ -188,7 +191,7 @@ describe('onboarding again', { tags: ['release'] }, () => {
     return (await workspace.run('apps', '--json').json<{ id: string }[]>()).map(({ id }) => id).sort();
   };
 
-  it('deploys the samples once after `up` has stopped at a missing secret', async ({ workspace }) => {
+  it('deploys the samples once after `up` has stopped at an unusable secret', async ({ workspace }) => {
     await stopAtSecret(workspace);
     await stopAtSecret(workspace);
     expect(await upAndListApps(workspace)).toContain('/samples/hello');

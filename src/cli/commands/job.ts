@@ -23,7 +23,7 @@ import { adaptJobSecrets } from '../../features/jobs/job-secrets.ts';
 import { formatMemoryHint } from '../../features/jobs/memory-hint.ts';
 import { fetchRefusalHint } from '../../features/jobs/refusal-hint.ts';
 import { assertNoContainersNeeded } from '../../features/loading/no-containers.ts';
-import { checkSecrets } from '../../features/preflight/check-secrets.ts';
+import { checkSecrets, checkSecretsOfTasks } from '../../features/preflight/check-secrets.ts';
 import { assertImageOptionFilledIn } from '../../features/preflight/placeholders.ts';
 import { jobAdvice } from '../../features/rollout/start-advice.ts';
 import { type Destination, requireMesos } from '../../features/targets/destination.ts';
@@ -165,6 +165,7 @@ async function createJob(context: Context<'job'>, destination: Destination, env:
   const local = { file: cluster.record.configFile };
   const folder = folderOf(context, local);
   const job = await fetchAppJob({ ...destination, cluster }, toAbsoluteId(app), { ...request, cpus, mem, folder });
+  await checkSecretsOfTasks(context, destination, job.app);
   if (job.startsInFolder && !(await isScriptedInSecondClone(context, cluster.record)))
     warnOfOtherCheckout(await withScope(context), local, 'The job runs from');
   await warnOfJobsForeignEntries(context, { ...destination, cluster }, job);

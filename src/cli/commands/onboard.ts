@@ -3,6 +3,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError, exitCodes } from '#support/errors';
+import { fallBackTo } from '#support/ignored-errors';
 import { runSteps } from '#support/steps/run-steps';
 import { secretPath } from '../../cluster/data/secret-store.ts';
 import { checkShellProxy } from '../../cluster/doctor/proxy.ts';
@@ -11,12 +12,12 @@ import { findFile } from '../../config/load.ts';
 import { projectNames } from '../../features/definitions/files.ts';
 import type { DeploymentOutcome } from '../../features/rollout/wait.ts';
 import { storeSecrets } from '../../features/secrets/cluster-secrets.ts';
-import { extractSecret, storeGivenSecret } from '../../features/secrets/configured.ts';
+import { extractSecret, type SecretSources, storeGivenSecret } from '../../features/secrets/configured.ts';
 import { configSources, readConfiguration } from '../cluster/configuration.ts';
-import { openCluster, readRecordIfIntact, toClusterContext } from '../cluster/open-cluster.ts';
+import { type CliCluster, openCluster, readRecordIfIntact, toClusterContext } from '../cluster/open-cluster.ts';
 import { warnOfOutdatedApps } from '../cluster/outdated-apps.ts';
 import type { Context } from '../commands.ts';
-import { readSecretSources } from '../deploying/destination.ts';
+import { openGivenSecrets } from '../deploying/given-secrets.ts';
 import { chooseSuggestedApp } from '../status/suggested-app.ts';
 import type { CommandContext, Output } from '../table/spec.ts';
 import { formatTable } from '../terminal/table.ts';
@@ -134,12 +135,11 @@ async function startCluster(onboarding: Onboarding): Promise<void> {
     startedAt: performance.now(),
     firstAttempt: {},
   };
-  onboarding.exitCode = await runCommand(
-    onboarding,
-    'up',
-    { run: (each) => up.startAndReport(each, options) },
-    { app: [] },
-  );
+  const run = async (each: Context<'up'>) => {
+    if (onboarding.definition) await checkDefinitionSecrets(context, onboarding.definition);
+    return up.startAndReport(each, options);
+  };
+  onboarding.exitCode = await runCommand(onboarding, 'up', { run }, { app: [] });
   if (onboarding.exitCode === exitCodes.ok && canPrompt(context)) await promptForSecrets(context);
 }
 
@@ -148,6 +148,21 @@ async function checkDefinition(context: Context<'onboard'>, file: string): Promi
   const loaded = await readConfiguration(context);
   const config = applyStoredOverrides(loaded, await readRecordIfIntact(context, loaded.config.name));
   await assertDefinitionSuitsRuntime(context, config, file);
+}
+
+/** `up` only checks the configuration's `apps`. Without those, the folder's own definition is deployed after it. */
+async function checkDefinitionSecrets(context: Context<'onboard'>, file: string): Promise<void> {
+  const loaded = await readConfiguration(context);
+  const { config } = loaded;
+  // Without a file, `secret set` needs the cluster.
+  if (config.apps.length > 0 || loaded.file === undefined) return;
+  const { previewApps } = await import('../../features/project/project.ts');
+  const { foreseeSecrets } = await import('../../features/project/foresee-secrets.ts');
+  // `deploy` reports an invalid definition.
+  const templates = await previewApps(context, config, { apps: [file], configFile: loaded.file }).catch(fallBackTo([]));
+  const stored = await readRecordIfIntact(context, config.name);
+  const mayGetFiles = config.build?.some(({ before }) => before !== undefined) ?? false;
+  await foreseeSecrets(context, { loaded, stored, mayGetFiles }, templates);
 }
 
 async function deployFirstApp(onboarding: Onboarding): Promise<void> {
@@ -291,19 +306,29 @@ function captureOutput(output: Output): { output: Output; texts: string[]; docum
 
 /**
  * Prompts for each needed secret that is neither in the store nor readable from its configured source.
- * @param needed the secrets that apps refer to, in addition to the configured ones
+ * @param needed the secrets that apps refer to, in addition to the configured ones, which wait until there is a cluster
  */
 async function promptForSecrets(context: CommandContext, needed: readonly string[] = []): Promise<void> {
-  const cluster = await openCluster(context);
-  const { store, sources, stale } = await storeSecrets(context, cluster, await readSecretSources(context, cluster));
-  const missing: string[] = [];
-  for (const name of new Set([...Object.keys(sources), ...needed.map(secretPath)]))
-    if (stale.includes(name) || !(await store.has(name))) missing.push(name);
+  const { store, cluster, ...configured } = await openGivenSecrets(context);
+  const missing = cluster ? await listMissingSecrets(context, cluster, configured, needed) : needed.map(secretPath);
   if (missing.length === 0) return;
   context.progress.note(`Enter the missing secrets, which are stored for this cluster only: ${missing.join(', ')}`);
   for (const name of missing) {
     const value = extractSecret(await readSecretInput(context, `Value of ${name}:`), context.progress.warn);
-    if (value.length > 0) await storeGivenSecret(store, { sources }, name, value);
+    if (value.length > 0) await storeGivenSecret(store, configured, name, value);
   }
-  await cluster.runtime.docker?.copyFilesToNodes(cluster.plan);
+  await cluster?.runtime.docker?.copyFilesToNodes(cluster.plan);
+}
+
+async function listMissingSecrets(
+  context: CommandContext,
+  cluster: CliCluster,
+  configured: SecretSources,
+  needed: readonly string[],
+): Promise<string[]> {
+  const { store, sources, stale } = await storeSecrets(context, cluster, configured);
+  const missing: string[] = [];
+  for (const name of new Set([...Object.keys(sources), ...needed.map(secretPath)]))
+    if (stale.includes(name) || !(await store.has(name))) missing.push(name);
+  return missing;
 }

@@ -2,11 +2,12 @@ import { adaptCommands, verbatim } from '#support/command-lines';
 import { DevclusterError, messageOf, systemCode } from '#support/errors';
 import { readTextFile, resolveUserPath } from '#support/files/text-file';
 import { warnOfDaemonMismatch } from '../../cluster/daemon/mismatch.ts';
-import { checkSecretName, noSuchSecret, secretPath } from '../../cluster/data/secret-store.ts';
+import { checkSecretName, noSuchSecret, type SecretOrigin, secretPath } from '../../cluster/data/secret-store.ts';
 import { openSecretStore, storeSecrets } from '../../features/secrets/cluster-secrets.ts';
 import {
   describeSource,
   extractSecret,
+  findOverridingSource,
   type SecretSources,
   storeGivenSecret,
 } from '../../features/secrets/configured.ts';
@@ -15,6 +16,7 @@ import { type CliCluster, openCluster } from '../cluster/open-cluster.ts';
 import { announceCluster } from '../cluster/wrong-cluster.ts';
 import type { Context } from '../commands.ts';
 import { readSecretSources } from '../deploying/destination.ts';
+import { type GivenSecrets, openGivenSecrets } from '../deploying/given-secrets.ts';
 import { formatTable } from '../terminal/table.ts';
 import { confirm, readSecretInput } from '../terminal/user-input.ts';
 
@@ -23,18 +25,12 @@ import { confirm, readSecretInput } from '../terminal/user-input.ts';
  * them.
  */
 export async function run(context: Context<'secret'>): Promise<void> {
+  const { action } = context.arguments;
+  if (action === 'set') return set(context, await openGivenSecrets(context));
+  if (action === 'import') return importFile(context, await openGivenSecrets(context));
   const cluster = await openCluster(context);
   await warnOfDaemonMismatch(cluster.context, cluster.record);
-  switch (context.arguments.action) {
-    case 'set':
-      return set(context, cluster);
-    case 'import':
-      return importFile(context, cluster);
-    case 'remove':
-      return remove(context, cluster);
-    default:
-      return list(context, cluster);
-  }
+  return action === 'remove' ? remove(context, cluster) : list(context, cluster);
 }
 
 function requireArgument(context: Context<'secret'>, example: string, what = 'secret'): string {
@@ -42,7 +38,7 @@ function requireArgument(context: Context<'secret'>, example: string, what = 'se
   throw new DevclusterError('usage', 'USAGE', `Name the ${what}`, { hint: `For instance: ${example}` });
 }
 
-async function set(context: Context<'secret'>, cluster: CliCluster): Promise<void> {
+async function set(context: Context<'secret'>, given: GivenSecrets): Promise<void> {
   const name = requireArgument(context, adaptCommands('devcluster secret set DB_PASSWORD'));
   const path = checkSecretName(name);
   const value = extractSecret(await readSecretInput(context, `Value of ${name}:`), context.progress.warn);
@@ -50,16 +46,14 @@ async function set(context: Context<'secret'>, cluster: CliCluster): Promise<voi
     throw new DevclusterError('usage', 'NO_VALUE', `The value of '${name}' is empty`, {
       hint: adaptCommands`Pipe it in: printf %s "$VALUE" | devcluster secret set ${name}`,
     });
-  const store = openSecretStore(context, cluster.plan.name);
-  const changed = await store.has(name);
+  const changed = await given.store.has(name);
   if (changed) await announceCluster(context);
-  await storeGivenSecret(store, await readSecretSources(context, cluster), name, value);
-  await cluster.runtime.docker?.copyFilesToNodes(cluster.plan);
+  await storeGivenValues(context, given, new Map([[name, value]]));
   const text = `The secret '${name}' is ${changed ? 'changed' : 'set'}.`;
-  context.output.result({ name, changed }, await withRestartHint(cluster, [path], text));
+  context.output.result({ name, changed }, await withRestartHint(given, [path], text));
 }
 
-async function importFile(context: Context<'secret'>, cluster: CliCluster): Promise<void> {
+async function importFile(context: Context<'secret'>, given: GivenSecrets): Promise<void> {
   const file = requireArgument(context, adaptCommands('devcluster secret import .env'), 'file');
   let text: string;
   try {
@@ -71,13 +65,26 @@ async function importFile(context: Context<'secret'>, cluster: CliCluster): Prom
   const values = parseDotenv(text, file, context.progress.warn);
   const names = [...values.keys()];
   for (const name of names) checkSecretName(name);
-  const store = openSecretStore(context, cluster.plan.name);
-  if ((await Promise.all(names.map((name) => store.has(name)))).includes(true)) await announceCluster(context);
-  const sources = await readSecretSources(context, cluster);
-  for (const [name, value] of values) await storeGivenSecret(store, sources, name, value);
-  await cluster.runtime.docker?.copyFilesToNodes(cluster.plan);
+  if ((await Promise.all(names.map((name) => given.store.has(name)))).includes(true)) await announceCluster(context);
+  await storeGivenValues(context, given, values);
   const summary = names.length === 0 ? `${file} holds no values.` : `Imported ${names.join(', ')}.`;
-  context.output.result({ imported: names }, await withRestartHint(cluster, names, summary));
+  context.output.result({ imported: names }, await withRestartHint(given, names, summary));
+}
+
+async function storeGivenValues(
+  { env, progress }: Context<'secret'>,
+  { store, cluster, ...configured }: GivenSecrets,
+  values: ReadonlyMap<string, string | Buffer>,
+): Promise<void> {
+  for (const [name, value] of values) {
+    await storeGivenSecret(store, configured, name, value);
+    const source = await findOverridingSource(store, name, { ...configured, env });
+    if (source)
+      progress.warn(
+        `The next \`up\`, \`deploy\` or \`secret list\` replaces '${name}' with the value of the ${source}. To keep yours, change it there.`,
+      );
+  }
+  await cluster?.runtime.docker?.copyFilesToNodes(cluster.plan);
 }
 
 async function list(context: Context<'secret'>, cluster: CliCluster): Promise<void> {
@@ -85,10 +92,15 @@ async function list(context: Context<'secret'>, cluster: CliCluster): Promise<vo
   const stored = await store.list();
   const missing = Object.keys(sources).filter((name) => !stored.some((each) => each.name === name));
   const document = [
-    ...stored.map(({ name, changedAt }) => ({ name, from: describeOrigin(sources, name), available: true, changedAt })),
+    ...(await Promise.all(
+      stored.map(async ({ name, changedAt }) => {
+        const from = describeOrigin(sources, name, await store.readOrigin(name));
+        return { name, from, available: true, changedAt };
+      }),
+    )),
     ...missing.map((name) => ({ name, from: describeOrigin(sources, name), available: false, changedAt: undefined })),
   ];
-  for (const problem of problems) context.progress.warn(problem);
+  for (const problem of problems.values()) context.progress.warn(problem);
   const rows = document.map((each) => [
     each.name,
     each.from,
@@ -103,9 +115,12 @@ async function list(context: Context<'secret'>, cluster: CliCluster): Promise<vo
   );
 }
 
-function describeOrigin(sources: SecretSources['sources'], name: string): string {
-  const source = sources[name];
-  return source ? describeSource(source) : verbatim('devcluster secret');
+function describeOrigin(sources: SecretSources['sources'], name: string, origin?: SecretOrigin): string {
+  if (origin?.from === 'default') return 'default';
+  const secret = sources[name];
+  // Earlier releases didn't mark a source's value, so only a default or a replaced file shows that the user has given one.
+  const isGiven = origin && !origin.from && (secret?.default !== undefined || origin.replacedFile !== undefined);
+  return secret && !isGiven ? describeSource(secret) : verbatim('devcluster secret');
 }
 
 async function remove(context: Context<'secret'>, cluster: CliCluster): Promise<void> {
@@ -125,7 +140,8 @@ async function remove(context: Context<'secret'>, cluster: CliCluster): Promise<
 }
 
 /** Appends the commands that restart the apps with these secrets, since running tasks keep the old values. */
-async function withRestartHint(cluster: CliCluster, names: readonly string[], text: string): Promise<string> {
+async function withRestartHint({ cluster }: GivenSecrets, names: readonly string[], text: string): Promise<string> {
+  if (!cluster) return `${text}\n${adaptCommands('The cluster gets its secrets from the next `devcluster up`.')}`;
   const appsUsingSecrets = await findAppsUsing(cluster, names);
   if (appsUsingSecrets.length === 0) return text;
   return `${text}\nTasks get it when they are restarted:\n${appsUsingSecrets.map((id) => adaptCommands`  devcluster restart-app ${id}`).join('\n')}`;

@@ -67,16 +67,16 @@ export async function withScopeUnlessTarget<C extends CommandContext & TargetAcc
 
 /** Returns the sources of secrets from the current configuration file or, without a valid one, from the last `up`. */
 export async function readSecretSources(context: CommandContext, { record }: OpenCluster): Promise<SecretSources> {
-  const recorded = record.config.secrets;
+  const recorded = { sources: record.config.secrets, folder: folderOf(context, { file: record.configFile }) };
   try {
     const { config, file } = await readConfiguration(context);
-    return file ? { sources: config.secrets, folder: dirname(file) } : { sources: recorded, folder: context.cwd };
+    return file ? { sources: config.secrets, folder: dirname(file) } : recorded;
   } catch (error) {
-    if (Object.keys(recorded).length > 0)
+    if (Object.keys(recorded.sources).length > 0)
       context.progress.warn(
         `The \`secrets\` of the last \`up\` apply, since the configuration has an error: ${messageOf(error)}`,
       );
-    return { sources: recorded, folder: folderOf(context, { file: record.configFile }) };
+    return recorded;
   }
 }
 

@@ -14,10 +14,14 @@ export interface SecretInfo {
   changedAt: string;
 }
 
+/** The parts of a secret's configuration that a value can come from. `fallback` stands for `fallbackEnv`. */
+const suppliers = ['source', 'fallback', 'default'] as const;
+const markerKinds = [...suppliers, 'replaces'] as const;
+
 /** What is known about where a stored value has come from. */
-interface SecretOrigin {
-  /** Whether it has come from a `fallbackEnv`. */
-  isFallback?: boolean | undefined;
+export interface SecretOrigin {
+  /** Without it, the value counts as one that the user has given. */
+  from?: (typeof suppliers)[number] | undefined;
   /** The configured `file` in whose place the user has given it. */
   replacedFile?: string | undefined;
 }
@@ -47,7 +51,7 @@ const isSecretPath = (path: string) => path.split('/').every((segment) => segmen
 /** @param folder the store's folder, which is created when the first secret is set */
 export function createSecretStore(folder: string): SecretStore {
   const fileOf = (name: string) => join(folder, checkSecretName(name));
-  const markerOf = (name: string, kind: 'fallback' | 'replaces') =>
+  const markerOf = (name: string, kind: (typeof markerKinds)[number]) =>
     join(dirname(fileOf(name)), `.${basename(fileOf(name))}.${kind}`);
   const writeMarker = (file: string, text: string | undefined) =>
     text === undefined ? rm(file, { force: true }) : writeFileAtomic(file, text, 0o600);
@@ -65,10 +69,13 @@ export function createSecretStore(folder: string): SecretStore {
   return {
     has,
     list,
-    readOrigin: async (name) => ({
-      isFallback: (await readModifiedTime(markerOf(name, 'fallback'))) !== undefined,
-      replacedFile: await readTextIfExists(markerOf(name, 'replaces')),
-    }),
+    async readOrigin(name) {
+      const times = await Promise.all(suppliers.map((kind) => readModifiedTime(markerOf(name, kind))));
+      return {
+        from: suppliers.find((_, i) => times[i] !== undefined),
+        replacedFile: await readTextIfExists(markerOf(name, 'replaces')),
+      };
+    },
     async set(name, value, origin) {
       const file = fileOf(name);
       if (process.platform === 'darwin') assertNoCaseConflict(secretPath(name), await list());
@@ -82,7 +89,7 @@ export function createSecretStore(folder: string): SecretStore {
           if (stored) await recordPastValue(folder, secretPath(name)).catch(publishIgnoredError);
           await writeFileAtomic(file, value, 0o600);
         }
-        await writeMarker(markerOf(name, 'fallback'), origin?.isFallback ? '' : undefined);
+        for (const kind of suppliers) await writeMarker(markerOf(name, kind), origin?.from === kind ? '' : undefined);
         await writeMarker(markerOf(name, 'replaces'), origin?.replacedFile);
       } catch (error) {
         if (!['EEXIST', 'ENOTDIR', 'EISDIR'].includes(systemCode(error) ?? '')) throw error;
@@ -104,7 +111,7 @@ export function createSecretStore(folder: string): SecretStore {
       const existed = await has(name);
       if (existed) {
         await recordPastValue(folder, secretPath(name)).catch(publishIgnoredError);
-        for (const file of [fileOf(name), markerOf(name, 'fallback'), markerOf(name, 'replaces')])
+        for (const file of [fileOf(name), ...markerKinds.map((kind) => markerOf(name, kind))])
           await rm(file, { force: true });
       }
       await removeEmptyParents(fileOf(name), folder);
@@ -113,11 +120,13 @@ export function createSecretStore(folder: string): SecretStore {
   };
 }
 
-/** Copies the secrets that the destination lacks. @returns their names */
+/** Copies the secrets that the destination lacks. A default counts as no value, on either side. @returns their names */
 export async function copyMissingSecrets(source: SecretStore, destination: SecretStore): Promise<string[]> {
+  const hasValue = async (store: SecretStore, name: string) =>
+    (await store.has(name)) && (await store.readOrigin(name)).from !== 'default';
   const copied: string[] = [];
   for (const { name } of await source.list()) {
-    if (await destination.has(name)) continue;
+    if (!(await hasValue(source, name)) || (await hasValue(destination, name))) continue;
     await destination.set(name, await source.read(name), await source.readOrigin(name));
     copied.push(name);
   }

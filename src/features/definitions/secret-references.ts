@@ -100,8 +100,13 @@ function mapObjectItems(list: Json, change: (item: JsonObject, index: number) =>
   return (list as readonly Json[]).map((item, i) => (isObject(item) ? change(item, i) : item));
 }
 
-/** An app without instances needs no secrets yet. */
-const isSuspended = ({ instances }: Readonly<Record<string, unknown>>) => instances === 0;
+/** An app's or a pod's number of instances, as it is written. */
+export function countInstances({ instances, scaling }: Readonly<Record<string, unknown>>): unknown {
+  return instances ?? (isObject(scaling) ? scaling.instances : undefined);
+}
+
+/** An app or a pod without instances needs no secrets yet. */
+const isSuspended = (definition: Readonly<Record<string, unknown>>) => countInstances(definition) === 0;
 
 /** The entries of an app's or a pod's `secrets` that its variables or volumes refer to. */
 export function usedSecrets({

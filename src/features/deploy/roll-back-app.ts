@@ -1,6 +1,7 @@
 import { readLogins } from '../catalog/logins.ts';
 import type { OperationContext } from '../context.ts';
 import { warnThatSchemaStays } from '../jobs/prepare-record.ts';
+import { checkSecretsOfTasks } from '../preflight/check-secrets.ts';
 import { warnOfStallingEdit } from '../preflight/stalling-edits.ts';
 import { prepareEdit } from '../rollout/prepare-edit.ts';
 import type { Deployment } from '../rollout/run-deployment.ts';
@@ -37,7 +38,10 @@ export async function rollBackApp<T>(
   const { current, restored } = deployment;
   if (differInScaleOnly(current, restored))
     await prepareEdit(context, destination, current, { instances: restored.instances });
-  else await warnOfStallingEdit(context, marathon, { kind: 'replace', current, next: restored });
+  else {
+    if (restored.instances > 0) await checkSecretsOfTasks(context, destination, restored);
+    await warnOfStallingEdit(context, marathon, { kind: 'replace', current, next: restored });
+  }
   await recordCopy(context, destination, { current, origin: restored, instances: restored.instances });
   await warnThatSchemaStays(context, destination, [id]);
   const result = await withRestoredImages(context, destination, [restored], () => apply(deployment));

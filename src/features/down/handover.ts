@@ -1,4 +1,5 @@
 // What `down` hands over to the next `up` of a cluster: the secrets that have no other copy, and the name of its snapshot.
+// `secret set` adds to it while there is no cluster.
 // The folder lies outside the cluster's own, so that nothing takes it for a cluster, and a failed `up` leaves it.
 
 import { existsSync, readFileSync } from 'node:fs';

@@ -17,7 +17,11 @@ export async function resumeAfterDown(context: OperationContext, cluster: UpResu
   const hasHandover = handover.exists();
   if (hasHandover) {
     const { copySecretsFrom } = await import('../secrets/cluster-secrets.ts');
-    await copySecretsFrom(context, { store: handover.secrets, origin: 'that `down` has kept' }, cluster);
+    await copySecretsFrom(
+      context,
+      { store: handover.secrets, origin: 'that `down` or `secret set` has kept' },
+      cluster,
+    );
   }
   const snapshot =
     cluster.existing === 'nothing' && (await findSnapshot(context, cluster.record, handover.read().snapshot));

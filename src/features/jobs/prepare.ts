@@ -17,6 +17,7 @@ import { allApps } from '../definitions/definition.ts';
 import type { Batch } from '../definitions/deployment-order.ts';
 import { folderOf, type LocalSettings } from '../definitions/local-settings.ts';
 import type { WorkloadDefinition } from '../definitions/shape.ts';
+import { checkSecretsOfTasks } from '../preflight/check-secrets.ts';
 import { withAppLock } from '../targets/app-lock.ts';
 import type { ClusterDestination } from '../targets/destination.ts';
 import { type AppJob, createAppJob } from './app-job.ts';
@@ -182,6 +183,8 @@ async function runJobs(run: PrepareRun, step: StepHandle): Promise<Outcome> {
   const { context, destination, batch, options, id, items, commands, jobs, inputs, record, folder, commandSeconds } =
     run;
   const { jobWatch } = options;
+  // The deployment has checked no secrets of an app without instances.
+  await checkSecretsOfTasks(context, destination, jobs[0]!.app);
   await waitForOrphanedJobs(context, destination, { id, step, commandSeconds });
   await waitForDependencies(context, destination, { id, batch, step, ...options });
   for (const [i, job] of jobs.entries()) {

@@ -56,6 +56,11 @@ export interface LoadOptions extends ReadOptions {
   objects?: readonly RenderedDefinitions[];
   /** Narrows the files and objects to some apps, and what they need. Only those are checked and built. */
   selection?: SelectionOptions | undefined;
+  /**
+   * Is awaited with the templates before any commands of `before`, and with the rendered definitions before the builds.
+   * @param mayGetFiles whether such commands are still to run
+   */
+  checkBeforeBuilds?: ((definitions: Definitions[], mayGetFiles: boolean) => Promise<void>) | undefined;
   /** Is awaited before the images are built, once the commands of `before` have run and the definitions are accepted. */
   onAccepted?: ((templatesAndObjects: Definitions[]) => Promise<void>) | undefined;
 }
@@ -103,6 +108,8 @@ export async function loadDefinitions(context: OperationContext, given: LoadOpti
     const attempt: ImageOptions['attempt'] = isolation && ((key, work) => attemptBuild(isolation, key, work));
     const imageSet = createImageSet(masked, { ...imageOptions, attempt }, local);
     const templates = files.map(checkShape);
+    if (local?.build?.some(({ before }) => before !== undefined))
+      await options.checkBeforeBuilds?.([...templates, ...objects], true);
     const loaded = await withPreparedBuilds(imageSet, [...templates, ...objects], async () => {
       const recordWarnings = warnOfProjectBases(
         imageSet,
@@ -211,6 +218,7 @@ async function renderAndBuild(
   // A file may have named an image before its rendering failed.
   if (isolation?.files.size)
     imageSet.images = imageSet.images.filter(({ name }) => JSON.stringify(definitions).includes(name));
+  await options.checkBeforeBuilds?.([...definitions, ...(options.objects ?? [])], false);
   await options.onAccepted?.([...templates, ...(options.objects ?? [])]);
   imageSet.appIds = definitions
     .flatMap(allApps)

@@ -1,7 +1,5 @@
-import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
 import { publishIgnoredError } from '#support/ignored-errors';
-import { nameSettings } from '#support/wording';
 import { secretPath } from '../../cluster/data/secret-store.ts';
 import { runsUpstream } from '../../topology/services.ts';
 import type { ClusterPlan } from '../../topology/types.ts';
@@ -9,8 +7,9 @@ import type { OperationContext } from '../context.ts';
 import { allApps } from '../definitions/definition.ts';
 import type { RenderedDefinitions } from '../definitions/render.ts';
 import { usedSecrets } from '../definitions/secret-references.ts';
-import { assertVariablesAreText, storeSecrets } from '../secrets/cluster-secrets.ts';
-import { describeSource, type SecretSources } from '../secrets/configured.ts';
+import { assertVariablesAreText, openSecretStore, storeSecrets } from '../secrets/cluster-secrets.ts';
+import { findSecret } from '../secrets/configured.ts';
+import { assertNoneIsMissing, type MissingSecret, type NeededSecret } from '../secrets/missing.ts';
 import { assertAgentsResolveSecrets, recordAppsWithSecrets } from '../secrets/upstream.ts';
 import type { Destination } from '../targets/destination.ts';
 
@@ -34,37 +33,70 @@ async function assertSecretsAvailable(
   destination: Destination,
   definitions: readonly RenderedDefinitions[],
 ): Promise<void> {
-  const [firstReference] = definitions.flatMap(({ source, secrets }) =>
-    [...secrets].map(([name, at]) => ({ name, where: `${source}, at ${at}` })),
+  const references = definitions.flatMap((file) =>
+    [...file.secrets].map(([name, at]) => ({ name, where: `${file.source}, at ${at}`, file })),
   );
+  const [firstReference] = references;
   const { cluster } = destination;
   if (!firstReference) return;
   // A target has its own secrets, which can't be checked from here.
   if (!cluster) return assertTargetResolvesSecrets(destination, firstReference.where);
   checkEngines(context, cluster.plan, definitions);
-  const configured = (await destination.secretSources?.()) ?? { sources: {}, folder: context.cwd };
-  const { store, sources, problems, stale } = await storeSecrets(context, cluster, configured);
-  const messagesByMissingName = new Map<string, string>();
-  for (const file of definitions)
-    for (const [name, at] of file.secrets) {
-      const where = `${file.source}, at ${at}`;
-      if (!(await store.has(name))) messagesByMissingName.getOrInsert(name, `${where}: there is no secret '${name}'`);
-      else if (stale.includes(secretPath(name)) && isNeededNow(file, name))
-        messagesByMissingName.getOrInsert(name, `${where}: the stored value of '${name}' may be outdated`);
-    }
-  const names = [...messagesByMissingName.keys()];
-  if (names.length === 0) return assertVariablesAreText(store, definitions);
-  if (!destination.secretSources) assertNoneIsConfigured(names, cluster.record.config.secrets);
-  const commands = names.map((name) => adaptCommands`\`devcluster secret set ${name}\``).join(', ');
-  // `run` and the library have no `secretSources`; `secret set` would change another cluster than their temporary one.
-  const advice = destination.secretSources ? `Set it with ${commands}, or name` : 'Name';
-  const hasFiles = names.every((name) => 'file' in (sources[secretPath(name)] ?? {}));
-  throw new DevclusterError('usage', 'SECRET_MISSING', [...messagesByMissingName.values(), ...problems].join('\n'), {
-    hint: hasFiles
-      ? `Correct \`file\` under \`secrets\` in ${nameSettings()}. If you don't have that file, give a value in its place with ${commands}.`
-      : `${advice} where it is under \`secrets\` in ${nameSettings()}.`,
-    details: { secrets: names },
-  });
+  await assertSecretsUsable(
+    context,
+    destination,
+    references.filter(({ file, name }) => isNeededNow(file, name)),
+  );
+  await assertVariablesAreText(openSecretStore(context, cluster.record.name), definitions);
+}
+
+/**
+ * Checks the secrets of an app or a pod before a task of it starts without a deployment of its file, as for a restart
+ * or a job. A value from `secret set` stays.
+ * @throws DevclusterError SECRET_MISSING
+ */
+export async function checkSecretsOfTasks(
+  context: OperationContext,
+  destination: Destination,
+  definition: { id: string },
+): Promise<void> {
+  const needed = usedSecrets({ ...definition, instances: 1 }).map(({ source }) => ({
+    name: source,
+    where: definition.id,
+  }));
+  if (needed.length > 0) await assertSecretsUsable(context, destination, needed, { keepsStored: true });
+}
+
+/** Reads a configured secret again before --plain-secrets writes it into a definition for the user's own cluster. */
+export async function refreshPlainSecret(
+  context: OperationContext,
+  destination: Destination,
+  name: string,
+): Promise<void> {
+  const { sources = {} } = (await destination.secretSources?.()) ?? {};
+  if (findSecret(sources, name)) await assertSecretsUsable(context, destination, [{ name, where: '--plain-secrets' }]);
+}
+
+/** Updates a cluster's store from the configuration, and rejects the needed secrets that are missing or stale there. */
+async function assertSecretsUsable(
+  context: OperationContext,
+  { cluster, secretSources }: Destination,
+  needed: readonly NeededSecret[],
+  options?: { keepsStored: boolean },
+): Promise<void> {
+  if (!cluster) return;
+  // `run` and the library have no `secretSources`, since their cluster has read its secrets at its start.
+  const configured = (await secretSources?.()) ?? { sources: {}, folder: context.cwd };
+  const { store, problems, stale } = await storeSecrets(context, cluster, configured, options);
+  const sources = secretSources ? configured.sources : cluster.record.config.secrets;
+  const missing: MissingSecret[] = [];
+  for (const { name, where } of needed) {
+    const isDeletedDefault = !findSecret(sources, name) && (await store.readOrigin(name)).from === 'default';
+    const isStale = isDeletedDefault || stale.includes(secretPath(name));
+    if (isStale || !(await store.has(name)))
+      missing.push({ name, where, isStale, problem: problems.get(secretPath(name)) });
+  }
+  assertNoneIsMissing(missing, { sources, isTemporary: !secretSources });
 }
 
 /** A suspended app needs no secret. A job's own variables come without an app. */
@@ -72,20 +104,6 @@ function isNeededNow(file: RenderedDefinitions, name: string): boolean {
   const apps = allApps(file);
   const usedPaths = apps.flatMap(({ definition }) => usedSecrets(definition)).map(({ source }) => secretPath(source));
   return apps.length === 0 || usedPaths.includes(secretPath(name));
-}
-
-/**
- * A temporary cluster reads its configured secrets when it starts, so one that it lacks had an unreadable source.
- * @throws DevclusterError missing
- */
-function assertNoneIsConfigured(missingNames: readonly string[], configured: SecretSources['sources']): void {
-  const problems = Object.entries(configured)
-    .filter(([name]) => missingNames.map(secretPath).includes(secretPath(name)))
-    .map(([name, source]) => `the secret '${name}' can't be read from the ${describeSource(source)}`);
-  if (problems.length === 0) return;
-  throw new DevclusterError('missing', 'SECRET_MISSING', problems.join('\n'), {
-    hint: 'Use the path of an existing file, or set the variable.',
-  });
 }
 
 const plainSecretsHint =

@@ -15,7 +15,7 @@ import type { Project, ProjectOptions } from './project.ts';
 export type LoadAndStartOptions = UpOptions & Pick<ProjectOptions, 'selection'>;
 
 /**
- * Invalid definitions are reported before anything is started, and a failed start stops the builds.
+ * Invalid definitions and missing secrets are reported before anything is started, and a failed start stops the builds.
  * @returns once both have ended; `project` rejects if a build has failed beside the start
  */
 export async function loadAndStart(
@@ -54,8 +54,12 @@ async function loadConfiguredProject(
   const config = { ...loaded.config, runtime: applyStoredOverrides(loaded, stored).runtime };
   if (stored) assertRuntimeIsKept(stored, config);
   const { loadProject } = await import('./project.ts');
+  const { foreseeSecrets } = await import('./foresee-secrets.ts');
+  const checkBeforeBuilds: ProjectOptions['checkBeforeBuilds'] = (definitions, mayGetFiles) =>
+    foreseeSecrets(context, { loaded, stored, mayGetFiles }, definitions);
+  const options = { apps: config.apps, configFile: file, selection, checkBeforeBuilds };
   const load = (containers: boolean, onAccepted?: ProjectOptions['onAccepted']) =>
-    loadProject(context, config, { apps: config.apps, configFile: file, containers, selection, onAccepted });
+    loadProject(context, config, { ...options, containers, onAccepted });
   if (config.apps.length === 0) return load(false);
   const docker = await clusterContext.detectDocker(config);
   // The settings of single components may only fit the engine that an existing cluster has.

@@ -15,10 +15,10 @@ import { type LocalSettings, toLocalSettings } from '../definitions/local-settin
 import type { RenderedDefinitions } from '../definitions/render.ts';
 import { describeFolderNeed, describeImageNeed } from '../definitions/runtime-needs.ts';
 import { type ClusterValues, configuredValues, placeholderEndpoints } from '../loading/cluster-values.ts';
-import { type DesiredFiles, loadDefinitions, previewDefinitions } from '../loading/load.ts';
+import { type DesiredFiles, type LoadOptions, loadDefinitions, previewDefinitions } from '../loading/load.ts';
 import { patchObjects } from '../loading/local-patches.ts';
 import { loadDefinitionObjects } from '../loading/objects.ts';
-import { nameCommandOutput, type ReadOptions } from '../loading/read.ts';
+import { nameCommandOutput } from '../loading/read.ts';
 import type { SelectionRequest } from '../loading/selection.ts';
 
 /** What a configuration deploys on its cluster: catalog entries and app definitions. */
@@ -29,7 +29,7 @@ export interface Project {
   findNeeds(): Promise<RuntimeNeeds>;
 }
 
-export interface ProjectOptions extends Pick<ReadOptions, 'runCommand'> {
+export interface ProjectOptions extends Pick<LoadOptions, 'runCommand' | 'checkBeforeBuilds'> {
   /** Paths of files and folders, commands that print definitions, and definitions as objects. */
   apps: readonly (string | object)[];
   /** Whether tasks can be containers. */
@@ -96,11 +96,11 @@ export async function loadProject(
 }
 
 /**
- * Like a project's `findNeeds`, but it reads the apps only as far as `loadProject` does before it rejects their
- * images. It builds nothing, and leaves the warnings to `loadProject`.
+ * Reads the apps only as far as `loadProject` does before it rejects their images. It renders and builds nothing, and
+ * leaves the warnings to `loadProject`.
  * @throws UnknownIdError; DevclusterError for invalid apps
  */
-export async function previewNeeds(
+export async function previewApps(
   context: OperationContext,
   config: ClusterConfig,
   {
@@ -109,7 +109,7 @@ export async function previewNeeds(
     configFile,
     runCommand,
   }: Pick<ProjectOptions, 'apps' | 'configFile' | 'runCommand'> & { ids?: SelectionRequest['ids'] | undefined },
-): Promise<RuntimeNeeds> {
+): Promise<Definitions[]> {
   const quiet = { ...context, progress: noProgress };
   const cluster = { ...configuredValues(config), ...placeholderEndpoints };
   const local = toLocalSettings(config, configFile);
@@ -122,12 +122,11 @@ export async function previewNeeds(
   // A pipe may define any id.
   const isSelectable = ids !== undefined && paths.length + objects.length === apps.length;
   const selection = isSelectable ? { ids, network: config.network, report() {} } : undefined;
-  const definitions = await previewDefinitions(quiet, { paths, local, runCommand, cluster, objects, selection });
-  return findNeeds(context, config, definitions);
+  return previewDefinitions(quiet, { paths, local, runCommand, cluster, objects, selection });
 }
 
 /** @param templates aren't rendered yet */
-async function findNeeds(
+export async function findNeeds(
   context: OperationContext,
   { catalog }: ClusterConfig,
   templates: readonly Definitions[],

@@ -241,7 +241,7 @@ export async function storeLoadedSecrets(
 ): Promise<string[]> {
   if (Object.keys(loaded.config.secrets).length === 0) return [];
   const { storeSecrets } = await import('../secrets/cluster-secrets.ts');
-  return (await storeSecrets(context, cluster, secretSourcesOf(context, loaded))).problems;
+  return [...(await storeSecrets(context, cluster, secretSourcesOf(context, loaded))).problems.values()];
 }
 
 function secretSourcesOf({ cwd }: OperationContext, { config, file }: LoadedConfig) {

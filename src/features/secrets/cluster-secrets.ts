@@ -1,6 +1,7 @@
 /** Fills a cluster's store of secrets from the configuration, and reads values from it. */
 
 import { isUtf8 } from 'node:buffer';
+import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
 import type { OpenCluster } from '../../cluster/context.ts';
 import {
@@ -14,7 +15,8 @@ import { statePaths } from '../../runtime/paths.ts';
 import type { OperationContext } from '../context.ts';
 import { allApps, type Definitions } from '../definitions/definition.ts';
 import { secretVariables } from '../definitions/secret-references.ts';
-import { type SecretSources, type StoredSecrets, storeConfiguredSecrets, storeGivenSecret } from './configured.ts';
+import { toWorktreeOrigin } from './choose-value.ts';
+import { findSecret, type SecretSources, type StoredSecrets, storeConfiguredSecrets } from './configured.ts';
 
 /**
  * The store of a cluster's secrets. Root can't add secrets to another user's cluster, since that user couldn't read
@@ -37,10 +39,11 @@ export async function storeSecrets(
   context: OperationContext,
   { record, runtime }: OpenCluster,
   { sources: sourcesByName, folder }: SecretSources,
+  { keepsStored = false } = {},
 ): Promise<Pick<SecretSources, 'sources'> & StoredSecrets & { store: SecretStore }> {
   const store = openSecretStore(context, record.name);
   const sources = Object.fromEntries(Object.entries(sourcesByName).map(([name, source]) => [secretPath(name), source]));
-  const environment = { env: context.env, folder, warn: context.progress.warn };
+  const environment = { env: context.env, folder, warn: context.progress.warn, keepsStored };
   const stored = await storeConfiguredSecrets(store, sources, environment);
   if (stored.changed.length > 0) await runtime.docker?.copyFilesToNodes(record.plan);
   return { ...stored, sources, store };
@@ -58,9 +61,11 @@ export async function copySecretsFrom(
 ): Promise<void> {
   const destination = openSecretStore(context, record.name);
   const names = await copyMissingSecrets(store, destination);
-  for (const name of names)
-    if (replaced && !(await store.readOrigin(name)).isFallback)
-      await storeGivenSecret(destination, { sources: replaced }, name, await store.read(name));
+  if (replaced)
+    for (const name of names) {
+      const copiedOrigin = toWorktreeOrigin(findSecret(replaced, name), await store.readOrigin(name));
+      await destination.set(name, await store.read(name), copiedOrigin);
+    }
   const { length } = names;
   if (length === 0) return;
   await runtime.docker?.copyFilesToNodes(record.plan);
@@ -94,15 +99,26 @@ function decodeSecretText(name: string, value: Buffer, consequence: string): str
 export function createPlainSecretReader(
   context: OperationContext,
   cluster: string,
+  { isForTarget }: { isForTarget: boolean },
 ): { read: (name: string) => Promise<string>; values: string[] } {
   const store = openSecretStore(context, cluster);
   const values: string[] = [];
   return {
     values,
     async read(name) {
+      if (isForTarget) await assertIsNoDefault(store, name);
       const value = decodeSecretText(name, await store.read(name), "It can't be put into a definition");
       values.push(value);
       return value;
     },
   };
+}
+
+/** @throws DevclusterError usage / SECRET_MISSING */
+async function assertIsNoDefault(store: SecretStore, name: string): Promise<void> {
+  if ((await store.readOrigin(name)).from !== 'default') return;
+  throw new DevclusterError('usage', 'SECRET_MISSING', `The secret '${name}' has its default, which no target gets`, {
+    hint: adaptCommands`Give it a value with \`devcluster secret set ${name}\`, or leave out --plain-secrets.`,
+    details: { secrets: [name] },
+  });
 }

@@ -1,13 +1,13 @@
 import { resolve } from 'node:path';
 import { messageOf, systemCode } from '#support/errors';
 import { readPlainFile } from '#support/files/text-file';
-import { fallBackTo } from '#support/ignored-errors';
 import { type SecretStore, secretPath } from '../../cluster/data/secret-store.ts';
-import type { SecretSource } from '../../config/types.ts';
+import type { ConfiguredSecret } from '../../config/types.ts';
+import { chooseValue, type SecretValue, toGivenOrigin } from './choose-value.ts';
 
 /** The secrets that a configuration names. */
 export interface SecretSources {
-  sources: Readonly<Record<string, SecretSource>>;
+  sources: Readonly<Record<string, ConfiguredSecret>>;
   /** The base of relative paths: the configuration file's folder. */
   folder: string;
 }
@@ -19,60 +19,75 @@ interface SecretEnvironment extends Pick<SecretSources, 'folder'> {
 
 export interface StoredSecrets {
   changed: string[];
-  /** A message for each secret whose source can't be read. */
-  problems: string[];
-  /** The secrets whose file can't be read, and whose stored value wasn't given in its place. No app may start with one. */
+  /** A message for each secret whose source can't be read, unless its default is meant for that case. */
+  problems: Map<string, string>;
+  /** The secrets with whose stored value no task may start, such as one from a file that can't be read any more. */
   stale: string[];
 }
 
-/** Copies the configured secrets to the store, where agents find them. A source that can't be read changes nothing there. */
+/**
+ * Copies the configured secrets to the store, where agents find them.
+ * @param environment.keepsStored see `chooseValue`
+ */
 export async function storeConfiguredSecrets(
   store: SecretStore,
-  configured: Readonly<Record<string, SecretSource>>,
-  environment: SecretEnvironment,
+  configured: SecretSources['sources'],
+  { keepsStored, ...environment }: SecretEnvironment & { keepsStored?: boolean | undefined },
 ): Promise<StoredSecrets> {
-  const { changed, problems, stale }: StoredSecrets = { changed: [], problems: [], stale: [] };
-  for (const [name, source] of Object.entries(configured)) {
-    const value = await readSource(source, environment).catch(async (error: unknown) => {
-      const isStored = await store.has(name);
-      const isStale = isStored && 'file' in source && (await store.readOrigin(name)).replacedFile !== source.file;
-      if (isStale) stale.push(name);
-      const kept = isStored && !isStale ? '; its stored value is used' : '';
-      problems.push(`the secret '${name}' can't be read: ${messageOf(error)}${kept}`);
-      return undefined;
-    });
-    if (value === undefined) continue;
-    const stored = (await store.has(name)) ? await store.read(name) : undefined;
-    if (stored?.equals(value)) {
-      // From now on, the value is the file's, and no longer stands in for it.
-      if ('file' in source && (await store.readOrigin(name)).replacedFile !== undefined) await store.set(name, value);
-      continue;
-    }
-    // The fallback may be another secret's variable, so it doesn't replace a value that the user has chosen.
-    const isFallback = 'env' in source && environment.env[source.env] === undefined;
-    if (isFallback && stored && !(await store.readOrigin(name)).isFallback) continue;
-    await store.set(name, value, { isFallback });
-    changed.push(name);
+  const { changed, problems, stale }: StoredSecrets = { changed: [], problems: new Map(), stale: [] };
+  for (const [name, secret] of Object.entries(configured)) {
+    const { read, problem, isAbsent } = await readSecret(name, secret, environment);
+    const stored = await readStored(store, name);
+    const choice = chooseValue(secret, { read, stored, keepsStored });
+    if (problem !== undefined && !(isAbsent && secret.default !== undefined && choice !== 'stale'))
+      problems.set(name, `${problem}${describeSubstitute(choice)}`);
+    if (choice === 'stale') stale.push(name);
+    if (typeof choice === 'string') continue;
+    const isChanged = !stored?.value.equals(choice.value);
+    if (isChanged || stored?.origin.from !== choice.origin.from) await store.set(name, choice.value, choice.origin);
+    if (isChanged) changed.push(name);
   }
   return { changed, problems, stale };
 }
 
-/** Stores a value that the user has given, which then stands in for the secret's configured file while that is missing. */
+function describeSubstitute(choice: ReturnType<typeof chooseValue>): string {
+  if (typeof choice !== 'string') return '; its default is used';
+  return choice === 'stored' ? '; its stored value is used' : '';
+}
+
+export async function readStored(store: SecretStore, name: string): Promise<SecretValue | undefined> {
+  if (!(await store.has(name))) return undefined;
+  return { value: await store.read(name), origin: await store.readOrigin(name) };
+}
+
+/** Stores a value that the user has given. */
 export function storeGivenSecret(
   store: SecretStore,
   { sources }: Pick<SecretSources, 'sources'>,
   name: string,
   value: string | Buffer,
 ): Promise<void> {
-  const source = findSource(sources, name);
-  return store.set(name, value, { replacedFile: source && 'file' in source ? source.file : undefined });
+  return store.set(name, value, toGivenOrigin(findSecret(sources, name)));
 }
 
-function findSource(sources: SecretSources['sources'], name: string): SecretSource | undefined {
+/** @returns the source whose value would replace the stored one, if it were read now */
+export async function findOverridingSource(
+  store: SecretStore,
+  name: string,
+  { sources, ...environment }: SecretSources & SecretEnvironment,
+): Promise<string | undefined> {
+  const secret = findSecret(sources, name);
+  if (!secret) return undefined;
+  const [{ read }, stored] = await Promise.all([readSecret(name, secret, environment), readStored(store, name)]);
+  const choice = chooseValue(secret, { read, stored });
+  return typeof choice === 'string' || stored?.value.equals(choice.value) ? undefined : describeSource(secret);
+}
+
+export function findSecret(sources: SecretSources['sources'], name: string): ConfiguredSecret | undefined {
   return Object.entries(sources).find(([each]) => secretPath(each) === secretPath(name))?.[1];
 }
 
-/** Lists the stored secrets that have no source, or whose source lacks their value. */
+/** Lists the stored secrets that are no defaults, and have no source or one that lacks their value. */
 export async function listUnsourcedSecrets(
   store: SecretStore,
   storedNames: readonly string[],
@@ -80,25 +95,44 @@ export async function listUnsourcedSecrets(
 ): Promise<string[]> {
   const names: string[] = [];
   for (const name of storedNames) {
-    const source = findSource(sources, name);
-    const copy = source && (await readSource(source, environment).catch(fallBackTo(undefined)));
-    if (!copy?.equals(await store.read(name))) names.push(name);
+    if ((await store.readOrigin(name)).from === 'default') continue;
+    const secret = findSecret(sources, name);
+    const copy = secret && (await readSecret(name, secret, environment)).read;
+    if (!copy?.value.equals(await store.read(name))) names.push(name);
   }
   return names;
 }
 
-async function readSource(source: SecretSource, { env, folder, warn }: SecretEnvironment): Promise<Buffer> {
-  if ('env' in source) {
-    const value = env[source.env] ?? env[source.fallbackEnv ?? source.env];
-    if (value === undefined) throw new Error(`the ${describeSource(source)} is not set`);
-    return Buffer.from(value);
+interface SourceReading {
+  read?: SecretValue;
+  /** Why the source gives no value. */
+  problem?: string;
+  /** Whether the variable isn't set, or the file doesn't exist. */
+  isAbsent?: boolean;
+}
+
+/** Reads a secret's variable or file, if it has one. */
+export async function readSecret(
+  name: string,
+  secret: ConfiguredSecret,
+  { env, folder, warn }: SecretEnvironment,
+): Promise<SourceReading> {
+  const prefix = `the secret '${name}' can't be read`;
+  if ('env' in secret) {
+    const value = env[secret.env] ?? env[secret.fallbackEnv ?? secret.env];
+    if (value === undefined) return { problem: `${prefix}: the ${describeSource(secret)} is not set`, isAbsent: true };
+    const from = env[secret.env] === undefined ? 'fallback' : 'source';
+    return { read: { value: Buffer.from(value), origin: { from } } };
   }
+  if (!('file' in secret)) return {};
   try {
-    const bytes = await readPlainFile(resolve(folder, source.file));
-    return extractSecret(bytes, (message) => warn?.(`${source.file}: ${message}`));
+    const bytes = await readPlainFile(resolve(folder, secret.file));
+    const value = extractSecret(bytes, (message) => warn?.(`${secret.file}: ${message}`));
+    return { read: { value, origin: { from: 'source' } } };
   } catch (error) {
-    const why = systemCode(error) === 'ENOENT' ? 'there is no such file' : (systemCode(error) ?? messageOf(error));
-    throw new Error(`${source.file}: ${why}`);
+    const isAbsent = systemCode(error) === 'ENOENT';
+    const why = isAbsent ? 'there is no such file' : (systemCode(error) ?? messageOf(error));
+    return { problem: `${prefix}: ${secret.file}: ${why}`, isAbsent };
   }
 }
 
@@ -117,7 +151,7 @@ export function extractSecret(bytes: Buffer, warn?: (message: string) => void): 
   return line === undefined ? bytes : Buffer.from(line, 'latin1');
 }
 
-export function describeSource(source: SecretSource): string {
-  if (!('env' in source)) return `file ${source.file}`;
-  return `variable ${source.env}${source.fallbackEnv ? ` or ${source.fallbackEnv}` : ''}`;
+export function describeSource(secret: ConfiguredSecret): string {
+  if ('env' in secret) return `variable ${secret.env}${secret.fallbackEnv ? ` or ${secret.fallbackEnv}` : ''}`;
+  return 'file' in secret ? `file ${secret.file}` : 'default';
 }

@@ -105,11 +105,15 @@ async function prepareRuntimeChoice(
 ): Promise<{ loaded: LoadedConfig; needs: RuntimeNeeds }> {
   const { raw, config, file } = requested;
   const existing = await records.read(config.name);
-  // The preview also rejects an unknown id, before anything is started.
-  const needsPreview = !existing && (config.runtime !== 'process' || firstApps.onlyApps !== undefined);
-  const needs = needsPreview ? await findProjectNeeds(context, requested, firstApps, commandOutputs) : {};
+  const usesNeeds = config.runtime !== 'process' || firstApps.onlyApps !== undefined;
   // A command can read a cluster whose name the user has chosen, so it must run again once that cluster exists.
-  if (!isGeneratedName(config.name)) commandOutputs.clear();
+  const keepsOutputs = isGeneratedName(config.name);
+  const apps =
+    usesNeeds || keepsOutputs ? firstApps.apps : firstApps.apps.filter((app) => typeof app === 'string' || 'id' in app);
+  // The preview also rejects an unknown id and a missing secret, before anything is started.
+  const found = existing ? {} : await findProjectNeeds(context, requested, { ...firstApps, apps }, commandOutputs);
+  const needs = usesNeeds ? found : {};
+  if (!keepsOutputs) commandOutputs.clear();
   if (file !== undefined) return { loaded: requested, needs };
   const runtime = raw.runtime ?? existing?.config.runtime ?? chooseTemporaryRuntime(requested, needs);
   return { loaded: { ...requested, raw: { ...raw, runtime }, config: { ...config, runtime } }, needs };

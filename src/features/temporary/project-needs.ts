@@ -1,6 +1,6 @@
-// Reads a temporary cluster's project before its runtime is chosen.
+// Reads a temporary cluster's project before its runtime is chosen, and checks its secrets.
 
-import { publishIgnoredError } from '#support/ignored-errors';
+import { fallBackTo, publishIgnoredError } from '#support/ignored-errors';
 import type { RuntimeNeeds } from '../../cluster/up/choose-runtime.ts';
 import { canRunWithoutDocker } from '../../cluster/up/docker-fallback.ts';
 import type { LoadedConfig } from '../../config/load.ts';
@@ -27,18 +27,20 @@ export function chooseTemporaryRuntime(
 }
 
 /**
- * Errors other than an unknown id are left to the deployment.
+ * Errors other than an unknown id or a missing secret are left to the deployment.
  * @param outputs receives the results of the commands, so that the deployment doesn't run them again
- * @throws UnknownIdError
+ * @throws UnknownIdError; DevclusterError SECRET_MISSING
  */
 export async function findProjectNeeds(
   context: OperationContext,
-  { config, file }: LoadedConfig,
+  loaded: LoadedConfig,
   { apps, onlyApps }: FirstApps,
   outputs: CommandOutputs,
 ): Promise<RuntimeNeeds> {
+  const { config, file } = loaded;
   if (apps.length + config.catalog.length === 0 && !onlyApps) return {};
-  const { previewNeeds } = await import('../project/project.ts');
+  const { findNeeds, previewApps } = await import('../project/project.ts');
+  const { foreseeSecrets } = await import('../project/foresee-secrets.ts');
   const { runRepositoryCommand } = await import('../checkout/repository-command.ts');
   const runCommand: typeof runRepositoryCommand = async (_, options) => {
     // The command is printed, unlike the rest of the preview. If it fails, it may need the cluster, and runs again then.
@@ -47,11 +49,15 @@ export async function findProjectNeeds(
     return output;
   };
   const options = { apps, ids: onlyApps, configFile: file, runCommand };
-  const needs = await previewNeeds(context, config, options).catch((error: unknown) => {
+  const definitions = await previewApps(context, config, options).catch((error: unknown) => {
     if (error instanceof UnknownIdError) throw error;
     publishIgnoredError(error);
-    return {};
+    return undefined;
   });
+  context.signal.throwIfAborted();
+  if (!definitions) return {};
+  await foreseeSecrets(context, { loaded, isTemporary: true }, definitions);
+  const needs = await findNeeds(context, config, definitions).catch(fallBackTo({}));
   context.signal.throwIfAborted();
   return needs;
 }

@@ -21,6 +21,7 @@ import { withMaskedOutput } from '../../loading/masked-output.ts';
 import { listChangedIds, type Problems, warnOfProblems } from '../../loading/problems.ts';
 import { type SelectionOptions, type SelectionRequest, UnknownIdError } from '../../loading/selection.ts';
 import { recordPlannedApps } from '../../outdated/find.ts';
+import { refreshPlainSecret } from '../../preflight/check-secrets.ts';
 import type { Finding } from '../../preflight/types.ts';
 import { createPlainSecretReader } from '../../secrets/cluster-secrets.ts';
 import type { Destination } from '../../targets/destination.ts';
@@ -55,7 +56,9 @@ type Planned = PlannedFiles & { protectedIds: string[] };
 
 export function createPlanRun(context: OperationContext, destination: Destination, options: PlanOptions): PlanRun {
   const { plainSecretsOf, image } = options;
-  const plainSecrets = plainSecretsOf === undefined ? undefined : createPlainSecretReader(context, plainSecretsOf);
+  const isForTarget = !destination.cluster;
+  const plainSecrets =
+    plainSecretsOf === undefined ? undefined : createPlainSecretReader(context, plainSecretsOf, { isForTarget });
   return { context, destination, options, isDryRun: image.build === 'never', plainSecrets };
 }
 
@@ -74,7 +77,12 @@ export async function loadAndBuild({ context, destination, options, plainSecrets
     containers: destination.cluster?.plan.runtime !== 'process',
     isCheckedLater: true,
     withLabels: true,
-    plainSecret: plainSecrets?.read,
+    plainSecret:
+      plainSecrets &&
+      (async (name) => {
+        await refreshPlainSecret(context, destination, name);
+        return plainSecrets.read(name);
+      }),
   });
 }
 

@@ -93,7 +93,7 @@ it('names the source of a configured secret that an app of a temporary cluster l
   await expect(check(file, { ...temporaryCluster, cluster } as Destination)).rejects.toMatchObject({
     kind: 'missing',
     code: 'SECRET_MISSING',
-    message: "the secret 'PW' can't be read from the variable UNSET",
+    hint: "Set the variable UNSET, or give 'PW' a `default`.",
   });
 });
 

@@ -33,7 +33,7 @@ it('a secret for files may have any bytes', async () => {
 it('copies the secrets that another cluster lacks, and remembers which came from a `fallbackEnv`', async () => {
   const project = await createProject();
   const [main, worktree] = [openSecretStore(project, 'main'), openSecretStore(project, 'worktree')];
-  await main.set('db/key', 'fallback', { isFallback: true });
+  await main.set('db/key', 'fallback', { from: 'fallback' });
   await main.set('own', 'of main');
   await worktree.set('own', 'of the worktree');
   expect(await copyMissingSecrets(main, worktree)).toEqual(['db/key']);
@@ -41,5 +41,5 @@ it('copies the secrets that another cluster lacks, and remembers which came from
     'fallback',
     'of the worktree',
   ]);
-  expect((await worktree.readOrigin('db/key')).isFallback).toBe(true);
+  expect((await worktree.readOrigin('db/key')).from).toBe('fallback');
 });

@@ -77,7 +77,7 @@ describe('the store', () => {
       username: { env: 'SECRET_USERNAME' },
     };
     const { problems } = await storeConfiguredSecrets(store, sources, { env: { A: 'own', USERNAME: 'alice' }, folder });
-    expect(problems).toEqual([
+    expect([...problems.values()]).toEqual([
       "the secret 'c' can't be read: the variable C or D is not set",
       "the secret 'username' can't be read: the variable SECRET_USERNAME is not set",
     ]);
@@ -108,13 +108,13 @@ describe('the store', () => {
     expect((await store.read('a')).toString()).toBe('from a file');
     expect((await store.read('b')).toString()).toBe('from a variable');
     expect(changed).toEqual(['a', 'b']);
-    expect(problems).toEqual([
+    expect([...problems.values()]).toEqual([
       "the secret 'c' can't be read: the variable C is not set",
       "the secret 'd' can't be read: none: there is no such file",
       "the secret 'e' can't be read: pipe: it is not a regular file, but a pipe, socket or device",
     ]);
     const later = await storeConfiguredSecrets(store, { b: { env: 'B' } }, { env: {}, folder });
-    expect(later.problems).toEqual([
+    expect([...later.problems.values()]).toEqual([
       "the secret 'b' can't be read: the variable B is not set; its stored value is used",
     ]);
   });
@@ -312,7 +312,7 @@ it('replaces a stored secret whose file has changed', async () => {
   await store.set('key', 'old');
   await writeFile(join(folder, 'key'), 'new');
   const result = await storeConfiguredSecrets(store, { key: { file: 'key' } }, { env: {}, folder });
-  expect([result, `${await store.read('key')}`]).toEqual([{ changed: ['key'], problems: [], stale: [] }, 'new']);
+  expect([result, `${await store.read('key')}`]).toEqual([{ changed: ['key'], problems: new Map(), stale: [] }, 'new']);
 });
 
 it('names the file from which a secret comes', () => {

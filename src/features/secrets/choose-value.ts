@@ -1,0 +1,54 @@
+// Decides which value a configured secret has: its source's, the stored one or its default. Everything here is pure.
+import type { SecretOrigin } from '../../cluster/data/secret-store.ts';
+import type { ConfiguredSecret } from '../../config/types.ts';
+
+export interface SecretValue {
+  value: Buffer;
+  origin: SecretOrigin;
+}
+
+interface Candidates {
+  /** What the secret's variable or file holds now. */
+  read: SecretValue | undefined;
+  stored: SecretValue | undefined;
+  /** Whether a stored value stays as long as tasks may start with it, as for a restart. */
+  keepsStored?: boolean | undefined;
+}
+
+/** @returns what is to be stored, or else the state of what is there. No task may start with a stale value. */
+export function chooseValue(
+  secret: ConfiguredSecret,
+  { read, stored, keepsStored }: Candidates,
+): SecretValue | 'stored' | 'stale' | 'missing' {
+  if (keepsStored && stored && (read || !isStale(secret, stored.origin))) return 'stored';
+  if (read) return stored && outranksSource(secret, stored, read) ? 'stored' : read;
+  const isGiven = stored && stored.origin.from === undefined;
+  if (secret.default !== undefined && !isGiven)
+    return { value: Buffer.from(secret.default), origin: { from: 'default' } };
+  if (!stored) return 'missing';
+  return isStale(secret, stored.origin) ? 'stale' : 'stored';
+}
+
+function outranksSource(secret: ConfiguredSecret, { value, origin }: SecretValue, read: SecretValue): boolean {
+  // Once a file has a value, that value no longer stands in for the file.
+  if (origin.from === 'default' || 'file' in secret) return false;
+  // The fallback may be another secret's variable, so it only replaces its own value.
+  return value.equals(read.value) || (read.origin.from === 'fallback' && origin.from !== 'fallback');
+}
+
+/** Whether a value is left from a deleted default, or from a file that can't be read. */
+function isStale(secret: ConfiguredSecret, { from, replacedFile }: SecretOrigin): boolean {
+  if (from === 'default') return secret.default === undefined;
+  return 'file' in secret && replacedFile !== secret.file;
+}
+
+/** A value that the user gives stands in for the secret's file while that is missing. */
+export function toGivenOrigin(secret: ConfiguredSecret | undefined): SecretOrigin {
+  return secret && 'file' in secret ? { replacedFile: secret.file } : {};
+}
+
+/** The main checkout's value stands in for a file that a new worktree lacks, such as an ignored one. */
+export function toWorktreeOrigin(secret: ConfiguredSecret | undefined, origin: SecretOrigin): SecretOrigin {
+  const isChosen = origin.from === undefined || origin.from === 'source';
+  return isChosen && secret && 'file' in secret ? toGivenOrigin(secret) : origin;
+}
