@@ -43,6 +43,12 @@ const library = {
 // These programs are so small, and the library so rarely loaded, that code caches would save nothing.
 const smallProgram = { ...library, outExtension: { '.js': '.cjs' }, format: 'cjs', minify: true };
 
+// CommonJS has no `import.meta`.
+const withBundleUrl = {
+  banner: { js: "const bundleUrl = require('node:url').pathToFileURL(__filename).href;" },
+  define: { ...library.define, 'import.meta.url': 'bundleUrl' },
+};
+
 try {
   await mkdir(fresh, { recursive: true });
   const bundles = await Promise.all([
@@ -77,6 +83,11 @@ try {
         tunnel: 'src/runtime/docker/tunnel/main.ts',
       },
     }),
+    build({
+      ...smallProgram,
+      ...withBundleUrl,
+      entryPoints: { 'entry-forwarder': 'src/features/urls/entry-forwarder-main.ts' },
+    }),
     // It gives databases their time to stop before an upgrade or a snapshot, with the Node.js of an earlier release's node.
     build({
       ...smallProgram,
@@ -93,8 +104,7 @@ try {
       outdir: undefined,
       outfile: join(fresh, 'fixture-main.cjs'),
       format: 'cjs',
-      banner: { js: "const bundleUrl = require('node:url').pathToFileURL(__filename).href;" },
-      define: { ...library.define, 'import.meta.url': 'bundleUrl' },
+      ...withBundleUrl,
     }),
   ]);
   await writeVersionCheck(root, fresh);

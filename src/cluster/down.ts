@@ -5,6 +5,7 @@ import { DevclusterError, valueOr } from '#support/errors';
 import { removeAbandonedTickets } from '#support/files/lock';
 import { removeTree } from '#support/files/remove-tree';
 import { runSteps } from '#support/steps/run-steps';
+import { endEntryForwarder } from '../runtime/entry-forwarder.ts';
 import { type ClusterContext, connectToCluster } from './context.ts';
 import { assertInCurrentDaemon, type DaemonMismatch, findDaemonMismatch } from './daemon/mismatch.ts';
 import { uninstallResolver } from './dns/system-resolver.ts';
@@ -146,6 +147,8 @@ async function removeCluster(
   options: DownOptions,
 ): Promise<void> {
   const { records } = context;
+  // This comes first, since the runtime may delete the file that names the process.
+  await endEntryForwarder(records.paths, name);
   const graceMs = record?.owner && temporaryGraceMs;
   if (record && options.keepData && !record.owner) {
     const { removeKeepingData } = await import('./nodes/stop-nodes.ts');

@@ -6,6 +6,7 @@ import { adaptCommands, verbatim } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
 import { runStep } from '#support/steps/run-steps';
 import { createIncompatibleNodesError, hasIncompatiblePlan } from '../compatibility/node-programs.ts';
+import { endEntryForwarder } from '../runtime/entry-forwarder.ts';
 import type { UnitStatus } from '../runtime/types.ts';
 import type { NodePlan } from '../topology/types.ts';
 import { type ClusterContext, type OpenCluster, openCluster } from './context.ts';
@@ -38,6 +39,7 @@ export interface LifecycleResult extends OpenCluster {
 export function stop(context: ClusterContext, name: string, options: LifecycleOptions): Promise<LifecycleResult> {
   return changeCluster(context, { name, command: 'stop', wait: options.wait }, async (cluster) => {
     await stopParts(context, cluster, options);
+    if (options.part === undefined) await endEntryForwarder(context.records.paths, name);
     return withPhase(cluster.record, 'stopped', options);
   });
 }

@@ -2,6 +2,7 @@ import { cp, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
+import type { InstalledEntry } from '../../src/features/catalog/installed.ts';
 import { skippedWithout } from '../support/skipped.ts';
 import { it } from './fixture.ts';
 
@@ -19,9 +20,10 @@ it.skipIf(skippedWithout('redis-server', 'the ports of entries'))(
     await Promise.all(
       ['./queue', './sessions'].map((entry) => workspace.spawn('catalog', 'add', entry, '--json').json()),
     );
-    const variables = await workspace.run('env', '--json').json<Record<string, string>>();
-    const ports = ['CACHE', 'REDIS', 'FIXED', 'QUEUE', 'SESSIONS'].map((name) =>
-      Number(new URL(variables[`${name}_URL`]!).port),
+    const rows = await workspace.run('catalog', '--json').json<{ added: InstalledEntry[] }[]>();
+    const urls = new Map(rows.flatMap(({ added }) => added).map(({ id, urls }) => [id, urls!.inCluster]));
+    const ports = ['cache', 'redis', 'fixed', 'queue', 'sessions'].map((name) =>
+      Number(new URL(urls.get(`/catalog/${name}`)!).port),
     );
     expect(new Set(ports).size).toBe(5);
     expect(ports[0]).toBeLessThan(ports[1]!);

@@ -12,6 +12,7 @@ import {
   type InstalledEntry,
   installedEntries,
 } from '../../features/catalog/installed.ts';
+import { openEntryAddressing, openEntryPorts } from '../../features/catalog/local-ports.ts';
 import { getsRandomPassword, parseUrlLogin, randomPassword } from '../../features/catalog/password.ts';
 import { prepareEntry } from '../../features/catalog/prepare.ts';
 import { catalogGroup } from '../../features/definitions/own-groups.ts';
@@ -24,7 +25,6 @@ import type { Destination } from '../../features/targets/destination.ts';
 import { isRestorable } from '../../features/trash/loss.ts';
 import { announceLosses } from '../../features/trash/notices.ts';
 import { runRemoval } from '../../features/trash/remove.ts';
-import { taskHost } from '../../topology/task-address.ts';
 import { announceCluster } from '../cluster/wrong-cluster.ts';
 import type { Context } from '../commands.ts';
 import { readDeployOptions, reportDeployments } from '../deploying/change-apps.ts';
@@ -66,11 +66,13 @@ async function show(context: Context<'catalog'>, { page, folder, ...entry }: Cat
   return exitCodes.ok;
 }
 
-function addressingOf({ cluster }: Destination) {
-  return {
-    domain: cluster?.plan.domain ?? 'mesos',
-    taskHost: (host: string) => (cluster ? taskHost(cluster.plan, host) : host),
-  };
+async function fetchInstalledEntries(
+  context: Context<'catalog'>,
+  { cluster, marathon }: Destination,
+): Promise<InstalledEntry[]> {
+  const apps = await marathon.appsWithTasks();
+  const onTarget = { domain: 'mesos', taskHost: (host: string) => host };
+  return installedEntries(apps, cluster ? await openEntryAddressing(context, cluster.record, apps) : onTarget);
 }
 
 async function add(context: Context<'catalog'>, destination: Destination, text: string): Promise<number> {
@@ -91,7 +93,7 @@ async function add(context: Context<'catalog'>, destination: Destination, text: 
   }
   // With --no-wait, the result has no `state`, and the entry has no address to show yet.
   if (!('state' in result) || result.state === 'failed') return reportDeployments(context, [result]);
-  const added = findInstalledEntry(await destination.marathon.appsWithTasks(), id, addressingOf(destination));
+  const added = (await fetchInstalledEntries(context, destination)).find((entry) => entry.id === id);
   context.output.result(
     { ...added, deployment: result },
     added ? formatAddedEntry(added, text, context.output.style) : '',
@@ -101,9 +103,9 @@ async function add(context: Context<'catalog'>, destination: Destination, text: 
 
 function formatAddedEntry({ id, urls, options: { password } }: InstalledEntry, entry: string, style: Style): string {
   const rows = urls && [
-    ['  from this machine', urls.here],
+    ...(urls.here ? [['  from this machine', urls.here]] : []),
     ['  in the cluster', urls.inCluster],
-    ...(password && !parseUrlLogin(urls.here) ? [['  password', String(password)]] : []),
+    ...(password && !parseUrlLogin(urls.inCluster) ? [['  password', String(password)]] : []),
   ];
   return [
     `${style.bold(id)} is ready`,
@@ -146,6 +148,7 @@ async function remove(context: Context<'catalog'>, destination: Destination, nam
       options,
     );
   });
+  if (destination.cluster) await openEntryPorts(context, destination.cluster.record);
   return reportDeployments(context, [result], { removedRoots: [id] });
 }
 
@@ -166,7 +169,7 @@ async function findAddedEntries(
 ): Promise<{ destination?: Destination; added: InstalledEntry[]; diagnoses?: Diagnosis[] }> {
   try {
     const destination = await openDestination(context);
-    const added = installedEntries(await destination.marathon.appsWithTasks(), addressingOf(destination));
+    const added = await fetchInstalledEntries(context, destination);
     const isSelected = (id: string) => added.some((one) => isIdInGroup(id, one.id));
     const diagnoses = await readDiagnoses(destination, { isSelected });
     // Marathon notices only after a while that a node is down.

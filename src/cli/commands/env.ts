@@ -34,7 +34,7 @@ export async function run(context: Context<'env'>): Promise<void> {
 /** Returns the variables with the addresses of catalog entries, and warns of each one that is left out. */
 async function fetchCatalogVariables(context: Context<'env'>, cluster: CliCluster): Promise<Record<string, string>> {
   try {
-    return await fetchEntryVariables(cluster.plan, async (missing) => {
+    return await fetchEntryVariables(context, cluster.record, async (missing) => {
       const diagnoses = await readDiagnoses(createClusterDestination(context, cluster)).catch(() => []);
       for (const { name, id } of missing) {
         const { app = id, sentence = 'no task runs' } = diagnoses.find((each) => isIdInGroup(each.app, id)) ?? {};

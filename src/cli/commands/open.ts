@@ -1,11 +1,15 @@
 import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
+import { connect } from 'node:net';
 import { pageEndpoints } from '#protocols/devcluster/components';
+import { hasUnusedDefaultPort } from '#protocols/marathon/app-url';
 import { normalizeId } from '#protocols/marathon/definition/path-id';
 import type { PodStatus } from '#protocols/marathon/pods';
 import { listTasks } from '#protocols/marathon/workload';
+import { createTimeoutSignal } from '#support/async/timeout-signal';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError, messageOf } from '#support/errors';
+import { staysOpen } from '#support/net/stays-open';
 import { loadExeca } from '#support/processes/load-execa';
 import { spawnDetached } from '#support/processes/spawn-detached';
 import { isInDevContainer } from '#support/processes/variables';
@@ -120,11 +124,29 @@ async function findAppAddress(cluster: CliCluster, id: string, inBrowser: boolea
   const task = runningTasks.find(({ host, ports }) => host && ports[0]);
   // The load balancer also reaches a task in a named network that has no host port.
   if (!task) return balancerUrl === undefined ? undefined : { url: balancerUrl, balancerUrl };
-  const taskUrl = `http://${taskHost(cluster.plan, task.host)}:${task.ports[0]}`;
+  const [host, port] = [taskHost(cluster.plan, task.host), task.ports[0]!];
+  // A program may read its port from the environment although its definition doesn't show that.
+  if (hasUnusedDefaultPort(app) && !(await isListening(host, port))) return undefined;
+  const taskUrl = `http://${host}:${port}`;
   const appProxy = await findLocalhostAddress(cluster, 'console');
   if (!appProxy) return { url: taskUrl, balancerUrl };
   const proxyUrl = `http://${[...id.split('/').slice(1).reverse(), appProxy].join('.')}/`;
   return { url: (await isResolvable(proxyUrl, inBrowser)) ? proxyUrl : taskUrl, named: proxyUrl, balancerUrl };
+}
+
+/** In Docker, a task's port accepts every connection, and closes it within this time if the task doesn't listen. */
+const refusalDelayMs = 500;
+
+async function isListening(host: string, port: number): Promise<boolean> {
+  const socket = connect(port, host).on('error', () => {});
+  try {
+    await once(socket, 'connect', { signal: createTimeoutSignal(5_000) });
+    return await staysOpen(socket, refusalDelayMs);
+  } catch {
+    return false;
+  } finally {
+    socket.destroy();
+  }
 }
 
 /**

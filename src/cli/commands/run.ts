@@ -78,7 +78,7 @@ async function runWithCluster(command: RunContext): Promise<number> {
     const hasApps = loaded.config.apps.length + loaded.config.catalog.length > 0;
     if (hasApps) await deployOrReport(context, cluster, firstApps);
     const variables = {
-      ...(hasApps && (await fetchEntryVariables(cluster.record.plan))),
+      ...(hasApps && (await fetchEntryVariables(context, cluster.record))),
       ...cluster.environment,
       ...(loaded.config.apps.length > 0 && (await openUrlVariables(cluster.record.plan, forwarder, warn))),
     };
@@ -103,7 +103,7 @@ async function runAttached(context: RunContext): Promise<number> {
   runtime.docker?.keepTunnelOpen(plan, ended.signal);
   try {
     const variables = {
-      ...(await fetchEntryVariables(plan, async (missing) => {
+      ...(await fetchEntryVariables(context, cluster.record, async (missing) => {
         for (const { name, id } of missing) warn(`${name} is left out, since no task of ${id} runs`);
       })),
       ...environment,

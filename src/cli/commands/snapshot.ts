@@ -6,6 +6,7 @@ import { formatByteSize } from '#support/text/byte-size';
 import { warnOfDaemonMismatch } from '../../cluster/daemon/mismatch.ts';
 import { withClusterLock } from '../../cluster/state/lock.ts';
 import { assertOwnStateFolder } from '../../cluster/state/record.ts';
+import { openEntryPorts } from '../../features/catalog/local-ports.ts';
 import { createSession, type Session } from '../../features/recovery/session.ts';
 import { listUndoLines } from '../../features/recovery/undo.ts';
 import { listSnapshots } from '../../features/snapshots/list.ts';
@@ -101,7 +102,11 @@ async function restore(context: SnapshotContext, store: SnapshotStore): Promise<
   const { file } = context.options;
   const path = name === undefined ? resolve(context.cwd, file!) : store.find(name);
   const request = { path, isTrusted: name !== undefined };
-  const restored = await withSession(context, (session) => restoreSnapshotAndWait(session, request));
+  const restored = await withSession(context, async (session) => {
+    const result = await restoreSnapshotAndWait(session, request);
+    await openEntryPorts(context, session.destination.cluster.record);
+    return result;
+  });
   const summary = `restored: ${restored.apps.map(({ id }) => id).join(', ')} from ${name ?? file}`;
   context.output.result({ name, file: path, ...restored }, [summary, ...listUndoLines(restored.apps)].join('\n'));
 }

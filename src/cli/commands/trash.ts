@@ -3,6 +3,7 @@ import { adaptCommands } from '#support/command-lines';
 import { DevclusterError, valueOr } from '#support/errors';
 import { formatByteSize } from '#support/text/byte-size';
 import { type JournalRemoval, openJournal } from '../../cluster/state/snapshot-journal.ts';
+import { openEntryPorts } from '../../features/catalog/local-ports.ts';
 import { warnOfDueJobs } from '../../features/jobs/prepare-record.ts';
 import { restoreCommand } from '../../features/recovery/restore-command.ts';
 import { type ClusterDestination, createClusterDestination, withTimeout } from '../../features/targets/destination.ts';
@@ -143,6 +144,7 @@ async function restore(context: Context<'trash'>, destination: ClusterDestinatio
     { app, id: context.options.id, target },
     { ...options, confirm: (...args) => confirm(context, ...args) },
   );
+  await openEntryPorts(context, destination.cluster.record);
   await warnOfDueJobs(context, destination);
   const count = instances > 1 ? `, in ${instances} instances` : '';
   context.output.result(

@@ -2,6 +2,7 @@ import type { ClusterContext } from '../../cluster/context.ts';
 import type { LifecycleOptions, LifecycleResult } from '../../cluster/lifecycle.ts';
 import { inspectCluster } from '../../cluster/status.ts';
 import { createDiagnoser } from '../../features/app-state/observe.ts';
+import { openEntryPorts } from '../../features/catalog/local-ports.ts';
 import { finishInterruptedCommand } from '../../features/recovery/interrupted.ts';
 import { resolveClusterName, toClusterContext } from '../cluster/open-cluster.ts';
 import type { Context } from '../commands.ts';
@@ -22,7 +23,10 @@ export async function runLifecycle(
   const result = await operation(toClusterContext(context), name, { part, timeoutSeconds, wait });
   let { seconds } = result;
   if (waitsForApps) {
-    if (part === undefined) await finishInterruptedCommand(context, result);
+    if (part === undefined) {
+      await finishInterruptedCommand(context, result);
+      await openEntryPorts(context, result.record);
+    }
     const { waitForApps } = await import('../../features/rollout/wait-for-apps.ts');
     seconds += await waitForApps(context, result, timeoutSeconds);
   }

@@ -9,6 +9,7 @@ import { DevclusterError, valueOr } from '#support/errors';
 import { isSettled } from '../app-state/counts.ts';
 import { catalogGroup } from '../definitions/own-groups.ts';
 import type { EntryOptions } from './types.ts';
+import { findUrlPort, type UrlPort } from './url-port.ts';
 
 /** Labels that store an entry's details with its apps, so that no other record is needed. */
 export const catalogLabels = {
@@ -35,8 +36,8 @@ export interface InstalledEntry {
   well: boolean;
   /** Whether the entry has persistent volumes. */
   keepsData: boolean;
-  /** The entry's URLs for the host machine and for tasks. They are undefined while it doesn't run. */
-  urls: { here: string; inCluster: string } | undefined;
+  /** The entry's URLs for the host machine and for tasks. They are undefined while it doesn't run, and `here` also without a host port. */
+  urls: { here?: string; inCluster: string } | undefined;
   isGroup: boolean;
 }
 
@@ -60,10 +61,13 @@ export function hostOf(id: string, domain: string): string {
 }
 
 /** What is needed to build the addresses of tasks. */
-interface TaskAddressing {
+export interface TaskAddressing {
   domain: string;
   /** Maps a task's host in the cluster to the address at which the host machine reaches its ports. */
   taskHost: (host: string) => string;
+  isInDocker?: boolean;
+  /** The stable ports at 127.0.0.1, by app id. Without one, an entry is reached at its task's address. */
+  localPorts?: Readonly<Record<string, number>>;
 }
 
 export function installedEntries(apps: readonly AppInfo[], addressing: TaskAddressing): InstalledEntry[] {
@@ -78,7 +82,7 @@ export function installedEntries(apps: readonly AppInfo[], addressing: TaskAddre
  */
 export function catalogVariables(apps: readonly AppInfo[], addressing: TaskAddressing): Record<string, string> {
   return Object.fromEntries(
-    installedEntries(apps, addressing).flatMap(({ id, urls }) => (urls ? [[variableOf(id), urls.here]] : [])),
+    installedEntries(apps, addressing).flatMap(({ id, urls }) => (urls?.here ? [[variableOf(id), urls.here]] : [])),
   );
 }
 
@@ -107,14 +111,13 @@ export function findInstalledEntry(
   const entryApps = apps.filter((app) => isIdInGroup(app.id, id));
   const [first] = entryApps;
   if (!first) return undefined;
-  const { [catalogLabels.entry]: entry, [catalogLabels.url]: url } = first.labels;
   return {
     id,
-    entry,
+    entry: first.labels[catalogLabels.entry],
     options: readEntryOptions(first),
     well: entryApps.every((app) => isSettled(app)),
     keepsData: entryApps.some(isResident),
-    urls: url !== undefined && addressing ? urlsOf(url, entryApps, addressing) : undefined,
+    urls: addressing && urlsOf(entryApps, addressing),
     isGroup: first.id !== id,
   };
 }
@@ -125,29 +128,36 @@ export function readEntryOptions({ labels }: Pick<AppJson, 'labels'>): EntryOpti
   return valueOr(() => JSON.parse(labels?.[catalogLabels.options] ?? '{}') as EntryOptions, {});
 }
 
-/**
- * Resolves an entry's URL to the ports of a running task. If the app declares the URL's port, Mesos has assigned
- * another port on the node; otherwise a process listens on the URL's port itself. A declared port named `outside` takes
- * precedence, for apps that serve outside clients on a separate port.
- */
-function urlsOf(url: string, apps: readonly AppInfo[], { domain, taskHost }: TaskAddressing): InstalledEntry['urls'] {
+/** Finds the port of an entry's app that the entry's URL names. */
+export function findUrlPortOf(
+  app: AppInfo,
+  { domain, isInDocker = false }: Pick<TaskAddressing, 'domain' | 'isInDocker'>,
+): UrlPort | undefined {
+  const url = app.labels[catalogLabels.url];
+  return url === undefined ? undefined : findUrlPort(url, app, hostOf(app.id, domain), isInDocker);
+}
+
+/** Lists the apps to which the entries' URLs lead, sorted by id. */
+export function listAppsWithUrlPort(apps: readonly AppInfo[], domain: string): AppInfo[] {
+  return apps
+    .filter((app) => isIdInGroup(app.id, catalogGroup) && findUrlPortOf(app, { domain }))
+    .sort((a, b) => (a.id < b.id ? -1 : 1));
+}
+
+/** Resolves an entry's URL for the first app that it names and that has a running task. */
+function urlsOf(apps: readonly AppInfo[], addressing: TaskAddressing): InstalledEntry['urls'] {
+  const { domain, taskHost, localPorts } = addressing;
   for (const app of apps) {
-    const host = hostOf(app.id, domain);
     const task = app.tasks?.find(({ state }) => state === 'TASK_RUNNING');
-    const [address, port] = new RegExp(`${host.replaceAll('.', '\\.')}:(\\d+)`).exec(url) ?? [];
-    if (!task || address === undefined) continue;
-    const { portMappings } = app.container ?? {};
-    const declaredPorts = portMappings
-      ? portMappings.map(({ name, containerPort }) => ({ name, port: containerPort }))
-      : (app.portDefinitions ?? []);
-    const findHostPort = (matches: (each: { name?: string | undefined; port: number }) => boolean) =>
-      task.ports[declaredPorts.findIndex(matches)];
-    const hostPort =
-      findHostPort(({ name }) => name === 'outside') ?? findHostPort((each) => String(each.port) === port) ?? port;
-    return {
-      here: url.replace(address, `${taskHost(task.host)}:${hostPort}`),
-      inCluster: url.replace(address, `${host}:${usesHostNetwork(app) ? hostPort : port}`),
-    };
+    const urlPort = findUrlPortOf(app, addressing);
+    if (!task || !urlPort) continue;
+    const toUrl = (host: string, port: number) =>
+      app.labels[catalogLabels.url]!.replace(urlPort.address, `${host}:${port}`);
+    const hostPort = urlPort.findHostPort(task);
+    const inCluster = toUrl(hostOf(app.id, domain), (usesHostNetwork(app) && hostPort) || urlPort.port);
+    if (hostPort === undefined) return { inCluster };
+    const localPort = localPorts?.[app.id];
+    return { here: localPort ? toUrl('127.0.0.1', localPort) : toUrl(taskHost(task.host), hostPort), inCluster };
   }
   return undefined;
 }

@@ -18,6 +18,7 @@ import { describeEntryDestination } from '../catalog/destination.ts';
 import { isBuiltIn, withEntry } from '../catalog/find.ts';
 import { findInstalledEntry } from '../catalog/installed.ts';
 import { withListedOptions } from '../catalog/listed-options.ts';
+import { openEntryPorts } from '../catalog/local-ports.ts';
 import { type EntryChoices, type PreparedEntry, prepareEntry } from '../catalog/prepare.ts';
 import { recordPasswords } from '../catalog/recorded-passwords.ts';
 import { recordStartSizes } from '../catalog/start-output.ts';
@@ -208,6 +209,7 @@ async function addWithLock(
       if (destination.cluster) await recordPasswords(context.env, destination.name, allApps(entry.definitions));
       const deployed = await stopAndDeployEntry(context, destination, entry, options);
       if (entry.isNew) await recordStartSizes(context.env, destination, id).catch(fallBackTo(undefined));
+      if (destination.cluster) await openEntryPorts(context, destination.cluster.record);
       return { id, deployed };
     });
   } finally {

@@ -17,6 +17,7 @@ import type { LoadedConfig } from '../../config/load.ts';
 import type { ClusterConfig } from '../../config/types.ts';
 import { componentsIn } from '../../topology/services.ts';
 import { readListedApps } from '../app-index/listed-apps.ts';
+import { openEntryPorts } from '../catalog/local-ports.ts';
 import type { OperationContext } from '../context.ts';
 import { allApps } from '../definitions/definition.ts';
 import { openHandover } from '../down/handover.ts';
@@ -86,6 +87,7 @@ export async function bringUp(
     if (!isRetry) await copyMainCheckoutSecrets(phase);
     if (!loaded.isRecorded && !isRetry) await storeSecretsOrWarn(phase);
     await finishInterruptedCommand(context, cluster);
+    if (cluster.existing !== 'nothing') await openEntryPorts(context, cluster.record);
     const deployed = await (options.wait ? deployWhenUnlocked : deploySamplesAndProject)(phase, await project);
     const waitedSeconds = await waitForExistingApps(phase);
     context.signal.throwIfAborted();

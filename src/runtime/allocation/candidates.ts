@@ -3,7 +3,7 @@
  *
  * Ports are divided for the whole machine:
  * - below 10000: the standard ports
- * - 10000 to 19999: standard ports that had to move, and blocks of ports for nodes that share an address
+ * - 10000 to 19999: standard ports that had to move, blocks of ports for nodes that share an address, and catalog entries
  * - from 20000 to the system's ephemeral ports: tasks
  */
 
@@ -78,6 +78,21 @@ export function blocksOf(cluster: string): number[] {
   const count = (lastBlock - firstBlock) / blockSize + 1;
   const start = createHash('sha256').update(cluster).digest().readUInt16BE(0) % count;
   return Array.from({ length: count }, (_, i) => firstBlock + ((start + i) % count) * blockSize);
+}
+
+/** These ports lie above those that Marathon gives its first services. */
+const entryPorts = { first: 12_000, count: 8000, attempts: 32 };
+
+/**
+ * Lists the ports that a catalog entry's app tries at 127.0.0.1. They depend only on the two names, so that every machine
+ * has the same. None has a service's offset in a block, since a stopped cluster may need that port again.
+ */
+export function listEntryPortCandidates(cluster: string, appId: string): number[] {
+  const serviceOffsets = new Set(offsetInBlock.values());
+  return Array.from({ length: entryPorts.attempts }, (_, attempt) => {
+    const hash = createHash('sha256').update(`${cluster}${appId} ${attempt}`).digest();
+    return entryPorts.first + (hash.readUInt32BE() % entryPorts.count);
+  }).filter((port) => !serviceOffsets.has(port % blockSize));
 }
 
 /** The ranges for tasks' ports, best first, by the system's ephemeral ports. */

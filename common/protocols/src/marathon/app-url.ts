@@ -1,6 +1,7 @@
 import { isHostName } from '../marathon-lb/labels.ts';
 import { type BalancedApp, type BalancerService, listBalancerServices } from '../marathon-lb/services.ts';
 import { hostnameOf } from './definition/path-id.ts';
+import type { AppDefinition } from './types.ts';
 
 /** `<cluster>.localhost:<port>` of the console's proxy and of the load balancer, if the cluster has them. */
 export interface AppDomains {
@@ -8,12 +9,31 @@ export interface AppDomains {
   balancerAt?: string | undefined;
 }
 
+type UrlApp = BalancedApp & Partial<Pick<AppDefinition, 'cmd' | 'args' | 'env' | 'readinessChecks' | 'requirePorts'>>;
+
+/** Matches `PORT`, `PORT0`, `PORTS`, `PORT_DEFAULT` and `PORT_10000`. */
+const portVariable = /\bPORT(?:0|S|_DEFAULT|_\d+)?\b/;
+
 /** The usual ports of ZooKeeper, MySQL, PostgreSQL, RabbitMQ, Redis, Cassandra, Kafka, Memcached and MongoDB. */
 const nonHttpPorts = new Set([2181, 3306, 5432, 5672, 6379, 9042, 9092, 11211, 27017]);
 
 /** The URL that outlives an app's tasks: its virtual host at the load balancer, or else its name at the console. */
-export function findAppUrl(app: BalancedApp, { appsAt, balancerAt }: AppDomains): string | undefined {
-  return (balancerAt && balancerUrlOf(app, balancerAt)) || (appsAt && consoleUrlOf(app, appsAt)) || undefined;
+export function findAppUrl(app: UrlApp, { appsAt, balancerAt }: AppDomains): string | undefined {
+  const consoleUrl = appsAt && !hasUnusedDefaultPort(app) && consoleUrlOf(app, appsAt);
+  return (balancerAt && balancerUrlOf(app, balancerAt)) || consoleUrl || undefined;
+}
+
+/** Marathon gives a port to an app that declares none, such as a worker. It only counts if the definition refers to it. */
+export function hasUnusedDefaultPort(app: UrlApp): boolean {
+  const { container, portDefinitions = [], healthChecks = [], readinessChecks = [], labels = {}, cmd, args, env } = app;
+  const [port, ...others] = container?.portMappings ?? portDefinitions;
+  if (port?.name !== 'default' || others.length > 0 || app.requirePorts) return false;
+  const isFixed = 'containerPort' in port && Boolean(port.containerPort || port.hostPort);
+  const isChecked = readinessChecks.length > 0 || healthChecks.some(({ protocol }) => protocol !== 'COMMAND');
+  const isPublished =
+    Object.keys(port.labels ?? {}).length > 0 || Object.keys(labels).some((key) => key.startsWith('HAPROXY_'));
+  const isNamed = portVariable.test(JSON.stringify([cmd, args, Object.values(env ?? {}), healthChecks]));
+  return !isFixed && !isChecked && !isPublished && !isNamed;
 }
 
 /**

@@ -9,12 +9,21 @@ import { fallBackTo, publishIgnoredError } from '#support/ignored-errors';
 import { createClusterClients } from '../../../cluster/access/clients.ts';
 import { type ClusterRecord, createRecordStore, isPlanned, type PlannedRecord } from '../../../cluster/state/record.ts';
 import { loadConfig } from '../../../config/load.ts';
+import { readEntryPorts } from '../../../runtime/entry-forwarder.ts';
+import { statePaths } from '../../../runtime/paths.ts';
 import type { OperationContext } from '../../context.ts';
 import type { ParsedDefinition } from '../../preflight/types.ts';
 import type { ClusterDestination } from '../../targets/destination.ts';
 import type { JobText } from './database-uses.ts';
 import { listConnections } from './other-clusters/connections.ts';
-import { canListenAt, findEntryAt, guessEntries, listRunningEntries } from './other-clusters/entry-endpoints.ts';
+import {
+  canListenAt,
+  findEntryAt,
+  guessEntries,
+  includesAny,
+  listLocalEndpoints,
+  listRunningEntries,
+} from './other-clusters/entry-endpoints.ts';
 import {
   type ForeignEntryUse,
   matchForeignEntries,
@@ -42,12 +51,18 @@ export async function findForeignEntries(
   const { plan, record } = destination.cluster;
   const others = await readOtherRecords(context, record.name);
   if (others.length === 0) return [];
+  const paths = statePaths(context.env);
   const mayReach = (other: PlannedRecord, { targets }: ResolvedConnection) =>
-    targets.some((target) => canListenAt(other.plan, other.allocation.subnet, target));
+    targets.some((target) => canListenAt(other.plan, other.allocation.subnet, target)) ||
+    includesAny(listLocalEndpoints(readEntryPorts(paths, other.name)), targets);
   const connections = await resolveConnections(destination, containers);
   const suspects = connections.filter((each) => others.some((other) => mayReach(other, each)));
   if (suspects.length === 0) return [];
-  const ownEntries = listRunningEntries(plan, await destination.marathon.appsWithTasks());
+  const ownEntries = listRunningEntries(
+    plan,
+    await destination.marathon.appsWithTasks(),
+    readEntryPorts(paths, record.name),
+  );
   const unexplained = suspects.filter(({ targets }) => !findEntryAt(ownEntries, targets));
   const candidates = others.filter((other) => unexplained.some((each) => mayReach(other, each)));
   const clusters = await Promise.all(candidates.map((other) => queryCluster(context, record, other)));
@@ -87,14 +102,20 @@ async function queryCluster(
 ): Promise<OtherCluster> {
   const { name, plan, config } = other;
   const isSibling = (await findProjectName(context, own)) === (await findProjectName(context, other));
+  const localPorts = readEntryPorts(statePaths(context.env), name);
   const timeout = createTimeoutSignal(timeoutMs);
   try {
     const apps = await untilAborted(createClusterClients(plan, timeoutMs).marathon.appsWithTasks(), timeout);
-    return { name, isSibling, isResponsive: true, entries: listRunningEntries(plan, apps) };
+    return { name, isSibling, isResponsive: true, entries: listRunningEntries(plan, apps, localPorts) };
   } catch (error) {
     // The entries of a paused cluster go on running, whereas one that refuses connections is gone, as after a reboot.
     publishIgnoredError(error);
-    return { name, isSibling, isResponsive: false, entries: timeout.aborted ? guessEntries(plan, config.catalog) : [] };
+    return {
+      name,
+      isSibling,
+      isResponsive: false,
+      entries: timeout.aborted ? guessEntries(plan, config.catalog, localPorts) : [],
+    };
   }
 }
 

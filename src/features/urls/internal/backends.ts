@@ -4,7 +4,7 @@ import type { PodStatus } from '#protocols/marathon/pods';
 import type { AppInfo } from '#protocols/marathon/types';
 import { isPodStatus, type Workload } from '#protocols/marathon/workload';
 
-/** The first TCP host port of a running task. */
+/** A TCP port of a running task on its node. */
 export interface Backend {
   taskId: string;
   host: string;
@@ -34,17 +34,19 @@ function findEndpointName({ spec }: PodStatus): string | undefined {
     .find(({ hostPort, protocol }) => hostPort !== undefined && protocol?.join() !== 'udp')?.name;
 }
 
-/** Healthy tasks come first. */
-function listAppBackends(app: AppInfo): Backend[] {
-  const portIndex = findPortIndex(app);
+/** Healthy tasks come first. @param findPort by default, a task's first TCP host port */
+export function listAppBackends(
+  app: AppInfo,
+  findPort = ({ ports }: { ports?: readonly number[] | undefined }) => ports?.[findPortIndex(app)],
+): Backend[] {
   // The newest version leads only if a health check alone shows that its tasks are ready.
   const versionOrder = app.healthChecks?.length && !app.readinessChecks?.length ? -1 : 1;
   return (app.tasks ?? [])
-    .filter(({ state, ports }) => state === 'TASK_RUNNING' && ports?.[portIndex] !== undefined)
+    .filter((task) => task.state === 'TASK_RUNNING' && findPort(task) !== undefined)
     .map(({ id, host, ports, version = '', healthCheckResults: results = [] }) => ({
       taskId: id,
       host,
-      port: ports[portIndex]!,
+      port: findPort({ ports })!,
       version,
       isHealthy: results.length > 0 && results.every(({ alive }) => alive),
     }))

@@ -17,6 +17,7 @@ import {
 import { gateOf, hasService } from '../../../topology/services.ts';
 import { publishedTaskHost } from '../../../topology/task-address.ts';
 import type { ClusterPlan, NodePlan } from '../../../topology/types.ts';
+import { findOwnerUid } from '../../port-owner.ts';
 import type { AccessProblems, PortsStatus } from '../../types.ts';
 import type { Job } from '../ci-jobs/job.ts';
 import {
@@ -81,11 +82,6 @@ export function forwarderContainer(context: ContainerContext, job?: Job): Contai
     ...(isTunneled && { NetworkingConfig: joinClusterNetwork(plan) }),
   };
   return finishContainerSpec(context, portForwarderName(plan.name), options, [], { [labels.kind]: 'port-forwarder' });
-}
-
-/** The user who starts a cluster is its owner. Root is admitted in any case, and a shared cluster has no owner. */
-export function findOwnerUid({ portForwarder }: ClusterPlan): number | undefined {
-  return portForwarder?.shared ? undefined : (portForwarder?.sudoUid ?? process.getuid?.());
 }
 
 function joinClusterNetwork({ name, portForwarder }: ClusterPlan): ContainerCreateOptions['NetworkingConfig'] {

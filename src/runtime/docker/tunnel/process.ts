@@ -1,22 +1,16 @@
 // Starts and ends the process of a tunnel's near end.
-import { rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { retry, sleep } from '#support/async/retry';
+import { retry } from '#support/async/retry';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
 import { withLock } from '#support/files/lock';
-import { packageRoot } from '#support/package/package-root';
-import { bootId, identifyProcess, isAlive, signalProcess } from '#support/processes/process';
-import { spawnDetached } from '#support/processes/spawn-detached';
+import { endBackgroundProcess, launchInBackground, pollMs } from '../../background-process.ts';
 import type { StatePaths } from '../../paths.ts';
-import { findLiveTunnel, findStateFile, readTunnelState, type TunnelSpec, type TunnelState } from './state.ts';
+import { findLiveTunnel, findStateFile, readTunnelState, type TunnelSpec } from './state.ts';
 
 export interface TunnelLimits {
   timeoutMs: number;
   signal?: AbortSignal;
 }
-
-const pollMs = 20;
 
 /**
  * Starts the tunnel to this run of the forwarder, unless it runs, and waits until it has tried to open all ports.
@@ -35,32 +29,11 @@ export function ensureTunnel(
     const { id, startedAt } = findLiveTunnel(folder)?.forwarder ?? {};
     if (id !== spec.forwarder.id || startedAt !== spec.forwarder.startedAt) {
       await endTunnel(folder);
-      launchTunnel(spec);
+      launchInBackground('tunnel', spec, { forwarder: spec.forwarder });
     }
     return waitUntilOpen(spec, folder, limits);
   };
   return withLock(paths.locksDir, `tunnel ${spec.cluster}`, ensure, { signal: limits.signal });
-}
-
-function launchTunnel(spec: TunnelSpec): void {
-  const child = spawnDetached(process.execPath, ['--v8-pool-size=1', join(packageRoot(), 'dist', 'tunnel.cjs')], {
-    cwd: '/',
-    stdio: ['pipe', 'ignore', 'ignore'],
-    // A job's other variables may contain secrets.
-    env: { PATH: process.env.PATH, NODE_EXTRA_CA_CERTS: process.env.NODE_EXTRA_CA_CERTS },
-  });
-  child.on('error', () => {}).unref();
-  const identity = child.pid === undefined ? undefined : identifyProcess(child.pid);
-  if (!identity) return;
-  try {
-    // The process waits for its settings, so it can't have written its own state yet.
-    const state: TunnelState = { ...identity, boot: bootId(), forwarder: spec.forwarder };
-    writeFileSync(spec.stateFile, JSON.stringify(state), { mode: 0o600 });
-  } catch (error) {
-    child.kill();
-    throw error;
-  }
-  child.stdin?.on('error', () => {}).end(JSON.stringify(spec));
 }
 
 async function waitUntilOpen(
@@ -86,8 +59,6 @@ async function waitUntilOpen(
 }
 
 /** Ends the cluster's tunnel, if it has one, and waits until its ports are free. */
-export async function endTunnel(clusterFolder: string): Promise<void> {
-  const tunnel = findLiveTunnel(clusterFolder);
-  if (tunnel && signalProcess(tunnel, 'SIGKILL')) while (isAlive(tunnel)) await sleep(pollMs);
-  rmSync(findStateFile(clusterFolder), { force: true });
+export function endTunnel(clusterFolder: string): Promise<void> {
+  return endBackgroundProcess(findStateFile(clusterFolder));
 }

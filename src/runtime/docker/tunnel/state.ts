@@ -1,8 +1,5 @@
 // What commands and a tunnel's process tell each other.
-import { readFileSync, readlinkSync } from 'node:fs';
-import { join } from 'node:path';
-import { valueOr } from '#support/errors';
-import { bootId, isAlive, type ProcessIdentity } from '#support/processes/process';
+import { type BackgroundState, locateStateFile, readLiveState, readStateFile } from '../../background-state.ts';
 import type { EngineEndpoint } from '../engine/endpoint.ts';
 
 /** The settings of a tunnel's process. They are passed by stdin, since the endpoint may have a private key. */
@@ -24,8 +21,7 @@ interface ForwarderRun {
 }
 
 /** The content of a tunnel's state file. */
-export interface TunnelState extends ProcessIdentity {
-  boot?: string | undefined;
+export interface TunnelState extends BackgroundState {
   forwarder: ForwarderRun;
   /** Why ports can't be opened, a sentence each; undefined while the tunnel isn't open. */
   problems?: readonly string[];
@@ -35,20 +31,17 @@ export interface TunnelState extends ProcessIdentity {
   isLost?: boolean;
 }
 
-/** Containers that share a state folder have loopback addresses of their own, so each needs its own tunnel. */
 export function findStateFile(clusterFolder: string): string {
-  const networkNamespace = valueOr(() => readlinkSync('/proc/self/ns/net'), '').replace(/\D/g, '');
-  return join(clusterFolder, `tunnel${networkNamespace && `-${networkNamespace}`}.json`);
+  return locateStateFile(clusterFolder, 'tunnel');
 }
 
 export function readTunnelState(stateFile: string): TunnelState | undefined {
-  return valueOr(() => JSON.parse(readFileSync(stateFile, 'utf8')) as TunnelState, undefined);
+  return readStateFile(stateFile);
 }
 
 /** Returns the state of the cluster's tunnel, if its process runs. */
 export function findLiveTunnel(clusterFolder: string): TunnelState | undefined {
-  const state = readTunnelState(findStateFile(clusterFolder));
-  return state && state.boot === bootId() && isAlive(state) ? state : undefined;
+  return readLiveState(findStateFile(clusterFolder));
 }
 
 /** @returns a sentence, if the cluster's tunnel has lost its connection and hasn't got it back */

@@ -5,6 +5,7 @@ import type { BalancedApp } from '../../../src/marathon-lb/services.ts';
 const domains = { appsAt: 'dev.localhost:1', balancerAt: 'dev.localhost:2' };
 const ownUrl = 'http://web.shop.dev.localhost:1/';
 const port = { portDefinitions: [{ port: 10_000, protocol: 'tcp' }] };
+const defaultPort = { portDefinitions: [{ name: 'default', port: 10_000, protocol: 'tcp' }] };
 const mapping = (fields: object) => ({ container: { portMappings: [{ protocol: 'tcp', ...fields }] } });
 const entry = { ...port, labels: { 'devcluster.catalog': 'name' } };
 
@@ -19,6 +20,14 @@ it.each([
   ['a catalog entry that is checked with HTTP', { ...entry, healthChecks: [{ protocol: 'HTTP' }] }, ownUrl],
   ['another catalog entry', entry, undefined],
   ['no port', { portDefinitions: [] }, undefined],
+  ["only Marathon's default port", { ...defaultPort, cmd: 'export REPORT=1; work' }, undefined],
+  ["only Marathon's default mapping", mapping({ name: 'default', containerPort: 0, hostPort: 0 }), undefined],
+  ['the default port and a check by a command', { ...defaultPort, healthChecks: [{ protocol: 'COMMAND' }] }, undefined],
+  ['the default port in its command', { ...defaultPort, cmd: 'serve $PORT0' }, ownUrl],
+  ['the default port in its arguments', { ...defaultPort, args: ['sh', '-c', 'serve $PORT'] }, ownUrl],
+  ['a check of the default port', { ...defaultPort, healthChecks: [{ protocol: 'MESOS_TCP' }] }, ownUrl],
+  ['the default port at the load balancer', { ...defaultPort, labels: { HAPROXY_GROUP: 'internal' } }, ownUrl],
+  ["a container's port named default", mapping({ name: 'default', containerPort: 80, hostPort: 0 }), ownUrl],
   ['no host port', mapping({ containerPort: 80 }), undefined],
   ['a UDP port', { portDefinitions: [{ port: 53, protocol: 'udp' }] }, undefined],
   ["a database's port", mapping({ containerPort: 5432, hostPort: 0 }), undefined],

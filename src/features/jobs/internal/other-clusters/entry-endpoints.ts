@@ -1,9 +1,11 @@
 // Lists the addresses and ports at which a cluster's catalog entries listen.
 
 import { usesHostNetwork } from '#protocols/marathon/definition/normalize';
+import { isIdInGroup } from '#protocols/marathon/definition/path-id';
 import type { AppInfo } from '#protocols/marathon/types';
 import { isInSubnet } from '#support/net/ipv4';
 import type { ClusterConfig } from '../../../../config/types.ts';
+import type { EntryPorts } from '../../../../runtime/entry-forwarder.ts';
 import { offersPort, publishedTaskHost, taskHost } from '../../../../topology/task-address.ts';
 import type { ClusterPlan } from '../../../../topology/types.ts';
 import { catalogLabels, hostOf, installedEntries } from '../../../catalog/installed.ts';
@@ -27,15 +29,29 @@ export interface ListeningEntry {
 }
 
 /** Lists the entries that have a running task. @param apps the cluster's apps with their tasks */
-export function listRunningEntries(plan: ClusterPlan, apps: readonly AppInfo[]): ListeningEntry[] {
+export function listRunningEntries(
+  plan: ClusterPlan,
+  apps: readonly AppInfo[],
+  localPorts: EntryPorts,
+): ListeningEntry[] {
   const addressing = { domain: plan.domain, taskHost: (host: string) => taskHost(plan, host) };
   return installedEntries(apps, addressing).flatMap(({ id, entry, urls }) => {
     const entryApps = apps.filter((app) => app.id === id || app.id.startsWith(`${id}/`));
-    const endpoints = entryApps.flatMap((app) => listEndpoints(plan, app));
+    const endpoints = entryApps.flatMap((app) => [
+      ...listEndpoints(plan, app),
+      ...listLocalEndpoints(localPorts, app.id),
+    ]);
     if (entry === undefined || endpoints.length === 0) return [];
     const inCluster = findAddresses(urls?.inCluster ?? '').find(({ host }) => host.endsWith(`.${plan.domain}`));
     return { id, kind: entry, endpoints, inCluster };
   });
+}
+
+/** Lists the stable ports of an entry or of one of its apps. By default, it lists those of all entries. */
+export function listLocalEndpoints(localPorts: EntryPorts, root = catalogGroup): Endpoint[] {
+  return Object.entries(localPorts).flatMap(([id, port]) =>
+    isIdInGroup(id, root) ? { address: '127.0.0.1', port } : [],
+  );
 }
 
 function listEndpoints(plan: ClusterPlan, app: AppInfo): Endpoint[] {
@@ -59,13 +75,18 @@ function listEndpoints(plan: ClusterPlan, app: AppInfo): Endpoint[] {
 }
 
 /** Lists where the configured entries probably listen, for a cluster that doesn't respond. */
-export function guessEntries({ nodes }: ClusterPlan, catalog: ClusterConfig['catalog']): ListeningEntry[] {
+export function guessEntries(
+  { nodes }: ClusterPlan,
+  catalog: ClusterConfig['catalog'],
+  localPorts: EntryPorts,
+): ListeningEntry[] {
   return catalog.flatMap((item) => {
     const { entry, options } = typeof item === 'string' ? { entry: item, options: undefined } : item;
     const port = Number(options?.port) || findDefaultPort(entry);
     if (!port || !/^[\w-]+$/.test(entry)) return [];
     const endpoints = nodes.map(({ allocation: { address } }) => ({ address, port }));
-    return { id: `${catalogGroup}/${entry}`, kind: entry, endpoints };
+    const id = `${catalogGroup}/${entry}`;
+    return { id, kind: entry, endpoints: [...endpoints, ...listLocalEndpoints(localPorts, id)] };
   });
 }
 
@@ -83,7 +104,9 @@ export function findEntryAt(
   entries: readonly ListeningEntry[],
   targets: readonly Endpoint[],
 ): ListeningEntry | undefined {
-  return entries.find(({ endpoints }) =>
-    endpoints.some((own) => targets.some(({ address, port }) => address === own.address && port === own.port)),
-  );
+  return entries.find(({ endpoints }) => includesAny(endpoints, targets));
+}
+
+export function includesAny(endpoints: readonly Endpoint[], targets: readonly Endpoint[]): boolean {
+  return endpoints.some((own) => targets.some(({ address, port }) => address === own.address && port === own.port));
 }
