@@ -3,6 +3,8 @@
 import { usesHostNetwork } from '#protocols/marathon/definition/normalize';
 import type { AppInfo } from '#protocols/marathon/types';
 import { fallBackTo } from '#support/ignored-errors';
+import { type EntryPorts, readEntryPorts } from '../../runtime/entry-forwarder.ts';
+import { statePaths } from '../../runtime/paths.ts';
 import type { OperationContext } from '../context.ts';
 import type { EntryLogins } from '../definitions/catalog-values.ts';
 import { allApps, type Definitions } from '../definitions/definition.ts';
@@ -23,20 +25,24 @@ export async function readLoginEnvironment(
   logins: EntryLogins,
 ): Promise<LoginEnvironment | undefined> {
   if (!logins.values().some(({ password }) => password)) return undefined;
+  // A container has a 127.0.0.1 of its own.
+  const localPorts =
+    cluster?.plan.runtime === 'process' ? readEntryPorts(statePaths(context.env), cluster.record.name) : {};
   return {
     logins,
     network: cluster?.record.config.network,
-    listeners: mapListeners(await marathon.appsWithTasks(), logins),
+    listeners: mapListeners(await marathon.appsWithTasks(), logins, localPorts),
     nodeAddresses: cluster?.plan.nodes.map(({ allocation }) => allocation.address) ?? [],
     secrets: cluster ? await readUsedSecrets(context, cluster.record.name, definitions) : new Map(),
   };
 }
 
 /** A task listens on the ports that Mesos has assigned. In its node's network, it also listens on that of its URL. */
-function mapListeners(apps: readonly AppInfo[], logins: EntryLogins): Map<string, string> {
+function mapListeners(apps: readonly AppInfo[], logins: EntryLogins, localPorts: EntryPorts): Map<string, string> {
   const listeners = new Map<string, string>();
   for (const [name, { url = '' }] of logins) {
     const app = apps.find(({ id }) => id === `${catalogGroup}/${name}`);
+    if (app && localPorts[app.id]) listeners.set(`127.0.0.1:${localPorts[app.id]}`, name);
     const ownPort = (app && usesHostNetwork(app) && URL.parse(url)?.port) || [];
     for (const { host, ports } of app?.tasks ?? [])
       for (const port of [ports, ownPort].flat()) listeners.set(`${host}:${port}`, name);

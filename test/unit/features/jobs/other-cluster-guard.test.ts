@@ -4,6 +4,8 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { thisBuild } from '#support/package/build-info';
+import { bootId, identifyProcess } from '#support/processes/process';
 import type { Json } from '#support/values/map-strings';
 import { createProcessOwner } from '../../../../src/cluster/state/owner.ts';
 import { type ClusterRecord, createRecordStore, newRecord } from '../../../../src/cluster/state/record.ts';
@@ -14,6 +16,8 @@ import { warnOfForeignEntries } from '../../../../src/features/jobs/foreign-entr
 import { assertNoSiblingEntry } from '../../../../src/features/jobs/other-cluster-guard.ts';
 import { openSecretStore } from '../../../../src/features/secrets/cluster-secrets.ts';
 import { createClusterDestination } from '../../../../src/features/targets/destination.ts';
+import { locateStateFile } from '../../../../src/runtime/background-state.ts';
+import { statePaths } from '../../../../src/runtime/paths.ts';
 import { makePlan } from '../../../../src/topology/plan.ts';
 import { makeAllocation } from '../../cluster/fakes.ts';
 import { createRecordingContext } from '../recorded-progress.ts';
@@ -37,7 +41,7 @@ function createEntryApp(entry: string, port: number, hostPort: number, options: 
     id: `/catalog/${entry}`,
     labels: { 'devcluster.catalog': entry, 'devcluster.catalog.url': url },
     networks: [{ mode: isDocker ? 'container/bridge' : 'host' }],
-    container: { volumes: [], ...(isDocker && { portMappings: [{ containerPort: port }] }) },
+    container: { volumes: [], ...(isDocker && { portMappings: [{ containerPort: port, hostPort: 0 }] }) },
     tasks: [{ state, host, ports: isDocker ? [hostPort] : [], ipAddresses: [{ ipAddress: '10.210.0.130' }] }],
   };
 }
@@ -90,6 +94,17 @@ async function setUp(other: ClusterOptions = {}, own: ClusterOptions = { record:
 
 const createApp = (fields: object) => ({ id: '/web', cmd: './serve', ...fields });
 const refusal = { code: 'OUTSIDE_DATABASE' };
+
+it("refuses the stable address of another cluster's entry", async () => {
+  const { context, prepare } = await setUp(
+    { address: '127.70.1.1' },
+    { address: '127.70.2.1', record: { worktreeOf: 'shop' } },
+  );
+  const forwarder = { ...identifyProcess(process.pid), boot: bootId(), version: thisBuild().version };
+  const stateFile = locateStateFile(statePaths(context.env).cluster('shop').folder, 'entry-forwarder');
+  await writeFile(stateFile, JSON.stringify({ ...forwarder, ports: { '/catalog/postgres': 16_510 } }));
+  expect(await prepare({ env: { DATABASE_URL: 'postgres://127.0.0.1:16510/app' } })).toMatchObject(refusal);
+});
 
 describe('on a shared address', () => {
   it.each([
