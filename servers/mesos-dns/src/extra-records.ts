@@ -4,6 +4,7 @@ import { mangleDomain, mangleRfc1123 } from '#protocols/dns/labels';
 import { hostnameOf, toSafePath } from '#protocols/marathon/definition/path-id';
 import { dcosDomain } from '#protocols/marathon/vips';
 import { selectBalancerAddresses } from '#protocols/marathon-lb/addresses';
+import { splitAddress } from '#support/net/server-address';
 import type { MesosDnsConfig } from './config.ts';
 import { listTaskNames, listVipNames, listZooKeeperNames, type NameEntry } from './dcos-names.ts';
 import type { Records } from './generator.ts';
@@ -17,8 +18,8 @@ interface Sources {
   domain: string;
   /** The addresses of devcluster's load balancer; undefined if the cluster has none. */
   balancer: readonly string[] | undefined;
-  /** The address of this node, whose console serves the `https://` aliases. */
-  ownAddress: string;
+  /** The address of the node whose console serves the `https://` aliases. */
+  httpsAddress: string;
 }
 
 /** The apps that devcluster's load balancer stands in for, unless they run. */
@@ -30,7 +31,7 @@ export function addExtraRecords(records: Records, sources: Sources): void {
   // All aliases are resolved before the first is added, so that their order doesn't matter.
   const aliases = listAliases(sources.names.aliases).map(({ host, httpsPort, target }) => ({
     name: host,
-    ...(httpsPort ? { addresses: [sources.ownAddress], services: [] } : resolveAlias(target, records, sources)),
+    ...(httpsPort ? { addresses: [sources.httpsAddress], services: [] } : resolveAlias(target, records, sources)),
   }));
   for (const { name, addresses, services } of aliases) {
     for (const type of ['A', 'AAAA', 'SRV'] as const) records[type].delete(`${name}.`);
@@ -53,6 +54,15 @@ export function findBalancerAddresses(
     ports: tasks.filter(({ agentIp }) => agentIp === address).flatMap(listHostPorts),
   }));
   return selectBalancerAddresses(config.Listener, agents);
+}
+
+/**
+ * Only control nodes have a console. The own node is preferred, since it can't be lost while the querying task runs.
+ * @param masters as `ip:port`, with the leader first
+ */
+export function selectHttpsAddress(ownAddress: string, masters: readonly string[]): string {
+  const addresses = masters.map((master) => splitAddress(master).host);
+  return addresses.includes(ownAddress) ? ownAddress : (addresses[0] ?? ownAddress);
 }
 
 /** Unlike a task's resources, its discovery info also has the ports of a pod. */

@@ -29,7 +29,7 @@ import { type Blocklist, createBlocklist } from './blocklist.ts';
 import { preferClusterAddresses } from './cluster-addresses.ts';
 import { DnsConfigError, type MesosDnsConfig, parseDnsConfig } from './config.ts';
 import { startDnsServer } from './dns-server.ts';
-import { addExtraRecords, findBalancerAddresses } from './extra-records.ts';
+import { addExtraRecords, findBalancerAddresses, selectHttpsAddress } from './extra-records.ts';
 import { createDnsForwarder } from './forward.ts';
 import { generateRecords, joinHostPort, type Records } from './generator.ts';
 import { createHostCache, type HostCache } from './host-cache.ts';
@@ -300,7 +300,7 @@ function buildRecords(server: Server, state: MesosState, extraNames: ExtraNames 
       tasks,
       domain: config.Domain,
       balancer,
-      ownAddress: config.Listener,
+      httpsAddress: selectHttpsAddress(config.Listener, server.masters),
     });
   }
   return records;

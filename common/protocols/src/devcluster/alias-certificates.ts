@@ -21,7 +21,7 @@ export async function readAliasCertificates(folder: string): Promise<AliasCertif
 }
 
 /** Serves a node's `https://` aliases. */
-export interface AliasServer {
+interface AliasServer {
   /** The ports of the aliases. */
   readonly ports: readonly number[];
   /** Returns the certificate of the name that a client has asked for, or undefined if that is no alias at port 443. */

@@ -4,7 +4,7 @@ import type { ExtraNames } from '#protocols/devcluster/extra-names';
 import { hostnameOf, toSafePath } from '#protocols/marathon/definition/path-id';
 import { defaults } from '../../src/config.ts';
 import { respondToQuery } from '../../src/dns-server.ts';
-import { addExtraRecords, findBalancerAddresses } from '../../src/extra-records.ts';
+import { addExtraRecords, findBalancerAddresses, selectHttpsAddress } from '../../src/extra-records.ts';
 import { generateRecords } from '../../src/generator.ts';
 import { formatHostsFile } from '../../src/hosts-file.ts';
 import { listRunningTasks } from '../../src/running-tasks.ts';
@@ -52,7 +52,7 @@ function serve(tasks: object[], given: Partial<ExtraNames>) {
     JSON.stringify({ leader: 'master@10.0.0.1:5050', slaves, frameworks: [{ name: 'marathon', tasks }] }),
   )!;
   const records = generateRecords(state, defaults, { masters: [], resolve: () => [], interfaces: () => [] });
-  const sources = { names, tasks: listRunningTasks(state, () => []), domain: 'mesos', ownAddress: agent };
+  const sources = { names, tasks: listRunningTasks(state, () => []), domain: 'mesos', httpsAddress: agent };
   addExtraRecords(records, { ...sources, balancer: names.hasBalancer ? [balancer] : undefined });
   const zone = () => ({ config: defaults, records, serial: 1, extraNames: names });
   const query = async (name: string, type: 'A' | 'AAAA' | 'SRV' = 'A') => {
@@ -195,4 +195,10 @@ describe("the load balancer's names", () => {
     const { resolve } = serve(tasks, { hasBalancer: true, aliases: { lb: '/marathon-lb' } });
     for (const name of ['marathon-lb.marathon.mesos', 'lb']) expect(await resolve(name)).toEqual([agent]);
   });
+});
+
+it("sends the https:// aliases to the own node if that has a console, and otherwise to the leader's", () => {
+  const masters = ['10.0.0.3:5050', '10.0.0.1:5050'];
+  expect(selectHttpsAddress('10.0.0.1', masters)).toBe('10.0.0.1');
+  expect(selectHttpsAddress('10.0.0.4', masters)).toBe('10.0.0.3');
 });

@@ -4,8 +4,8 @@ import { showKillingParameter } from '#protocols/marathon/killing';
 import type { PodStatus } from '#protocols/marathon/pods';
 import type { AppInfo } from '#protocols/marathon/types';
 import { readTasks, type Workloads } from '../proxies/backend-tasks.ts';
-import type { UsableInstances } from './app-instances.ts';
 import { readJsonResponse, type ServiceClient } from './service-client.ts';
+import type { UsableInstances } from './usable-instances.ts';
 
 /** Tells an id from an app's name in a URL. */
 export const isWorkloadId = (name: string): boolean => name.startsWith('/');
@@ -19,7 +19,7 @@ export async function fetchAliasInstances(services: ServiceClient, id: string): 
 }
 
 /** As with a plain alias, tasks that aren't healthy only count if no other runs. The order is stable, since a mock has state. */
-export function selectAliasInstances(id: string, workloads: Workloads): UsableInstances {
+function selectAliasInstances(id: string, workloads: Workloads): UsableInstances {
   const running = [...readTasks(workloads, new Map(), true).values()].filter(({ phase }) => phase === 'running');
   const healthy = running.filter(({ isHealthy }) => isHealthy);
   const instances = (healthy.length > 0 ? healthy : running)

@@ -7,8 +7,9 @@ import type { Network } from '#support/net/network';
 import type { ServerAddress } from '#support/net/server-address';
 import type { AddCrashNote } from '../proxies/crash-note.ts';
 import { isNodeFailure, type RequestRecord, type RequestRecorder } from '../proxies/request-log.ts';
-import type { AppInstance, AppInstances } from './app-instances.ts';
+import type { AppInstances } from './app-instances.ts';
 import type { UnresponsiveCheck } from './unresponsive-nodes.ts';
+import type { AppInstance } from './usable-instances.ts';
 
 /** One request to an app, for which several instances may be tried. */
 export interface Visit {

@@ -6,11 +6,11 @@
 import { buildAppPath } from '#protocols/marathon/id-routes';
 import type { ServerAddress } from '#support/net/server-address';
 import { type Cancel, type Clock, waitAtMost } from '#support/time/clock';
-import type { ServingTask } from '../proxies/request-log.ts';
 import { estimateStartUpEnd } from '../proxies/start-up.ts';
 import { fetchAliasInstances, fetchIfExists, isWorkloadId } from './alias-instances.ts';
 import { readJsonResponse, type ServiceClient } from './service-client.ts';
 import type { UnresponsiveCheck } from './unresponsive-nodes.ts';
+import type { AppInstance, UsableInstances } from './usable-instances.ts';
 
 export interface AppInstances {
   /**
@@ -25,15 +25,6 @@ export interface AppInstances {
   findUsable(name: string, since?: number): Promise<UsableInstances | undefined>;
   /** Reports that an instance doesn't respond, so that others are tried before it for a while. */
   failed(instance: ServerAddress): void;
-}
-
-export type AppInstance = ServerAddress & ServingTask;
-
-export interface UsableInstances {
-  app: string;
-  instances: readonly AppInstance[];
-  /** The explanation for the user in case `instances` is empty. */
-  emptyReason: string;
 }
 
 /**
