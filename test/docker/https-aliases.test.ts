@@ -217,6 +217,42 @@ describe.skipIf(none)('an https:// alias', () => {
     expect(stdout).toContain('mock pay.example.com/');
   });
 
+  it("isn't sent to a task's proxy", async () => {
+    const { stdout } = await workspace.spawn(
+      'job',
+      'run',
+      '--app',
+      '/clients',
+      '--env',
+      'https_proxy=http://127.0.0.1:9',
+      '--',
+      '/usr/bin/curl',
+      '-sS',
+      'https://pay.example.com/direct',
+    );
+    expect(stdout).toContain('mock pay.example.com/direct');
+  });
+
+  it('is reached from a node without a console', async () => {
+    await bringUp({ nodes: 2, network: { aliases } });
+    const node = await workspace.inspect('node-2');
+    const [address] = Object.values(node.NetworkSettings.Networks).map(({ IPAddress }) => IPAddress);
+    await write('far.json', {
+      id: '/far',
+      cmd: stayUp,
+      cpus: 0.1,
+      mem: 128,
+      constraints: [['hostname', 'IS', address]],
+    });
+    await workspace.run('deploy', 'far.json', '--json').json();
+    const script = "fetch('https://pay.example.com/').then((r) => r.text()).then(console.log)";
+    expect((await workspace.spawn('exec', '/far', '--', 'node', '-e', script)).stdout).toContain(
+      'mock pay.example.com/',
+    );
+    await workspace.run('remove', '/far', '--yes');
+    await bringUp({ network: { aliases } });
+  });
+
   it('shares port 443 with the load balancer', async () => {
     await bringUp({ loadBalancer: true, network: { aliases } });
     const script = ['https://pay.example.com/', 'https://marathon-lb.marathon.mesos/'].map(callWithNode).join('; ');

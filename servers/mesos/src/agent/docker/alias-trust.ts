@@ -2,7 +2,13 @@
 import { join } from 'node:path';
 import { retryWhileEngineDown } from '#protocols/docker/engine';
 import { type ContainerRequest, formatDockerEnv } from '#protocols/docker/request';
-import { buildTrustVariables, createTrustFolder, trustFolder, writeTrustStores } from '../tasks/alias-trust.ts';
+import {
+  buildProxyExemptions,
+  buildTrustVariables,
+  createTrustFolder,
+  trustFolder,
+  writeTrustStores,
+} from '../tasks/alias-trust.ts';
 import type { DockerTask } from './tools.ts';
 
 /** A bundle of all public authorities has about 250 kB. */
@@ -21,8 +27,8 @@ export async function addAliasTrust(
   request: ContainerRequest,
   signal: AbortSignal,
 ): Promise<FillTrustStores | undefined> {
-  const authority = await tools.readAliasAuthority();
-  if (authority === undefined) return undefined;
+  const aliases = await tools.readTrustedAliases();
+  if (!aliases) return undefined;
   const retry = <T>(call: () => Promise<T>) => retryWhileEngineDown(call, signal, docker.flags.launchTimeoutMs);
   const image = await retry(() => docker.engine.findImage(request.Image));
   const own = Object.fromEntries(
@@ -30,7 +36,7 @@ export async function addAliasTrust(
   );
   const folder = join(spec.secretsFolder, 'trust');
   await createTrustFolder(folder);
-  const added = buildTrustVariables(own);
+  const added = { ...buildTrustVariables(own), ...buildProxyExemptions(own, aliases.hosts) };
   request.Env = [
     ...request.Env.filter((entry) => !Object.hasOwn(added, entry.split('=')[0]!)),
     ...formatDockerEnv(added),
@@ -38,7 +44,7 @@ export async function addAliasTrust(
   request.HostConfig.Mounts.push({ Type: 'bind', Source: folder, Target: trustFolder, ReadOnly: true });
   return (container) =>
     writeTrustStores(folder, {
-      authority,
+      authority: aliases.authority,
       own,
       readFile: async (path) => (await retry(() => docker.engine.readFileHead(container, path, maxStoreBytes)))?.bytes,
     });

@@ -11,6 +11,13 @@ import {
 } from '#support/secrets/trust-stores';
 import type { ProcessEnvironment } from './environment.ts';
 
+/** What tasks need to know of the cluster's `https://` aliases. */
+export interface TrustedAliases {
+  /** The certificate of their authority, as PEM. */
+  authority: string;
+  hosts: readonly string[];
+}
+
 /** Where tasks find the stores. */
 export const trustFolder = '/etc/devcluster-trust';
 
@@ -45,6 +52,15 @@ export function buildTrustVariables(own: Readonly<ProcessEnvironment>): ProcessE
     // Of two values for a property Java takes the later one, and the command line comes after this variable.
     JAVA_TOOL_OPTIONS: [javaOption, own.JAVA_TOOL_OPTIONS].filter(Boolean).join(' '),
   };
+}
+
+/** Returns the variables that keep a task's calls to these hosts away from its proxy, which would call the real ones. */
+export function buildProxyExemptions(own: Readonly<ProcessEnvironment>, hosts: readonly string[]): ProcessEnvironment {
+  if (!Object.entries(own).some(([name, value]) => /^(https?|all)_proxy$/i.test(name) && value)) return {};
+  const entries = hosts.map((host) => host.replace(/^\*/, ''));
+  const extend = (list = '') => (list === '*' ? list : [list, ...entries].filter(Boolean).join(','));
+  // Clients differ in which spelling they read first, and each falls back to the other.
+  return { no_proxy: extend(own.no_proxy || own.NO_PROXY), NO_PROXY: extend(own.NO_PROXY || own.no_proxy) };
 }
 
 /** Lists where Java looks for its trust store, in its order, followed by the distributions' places. */

@@ -3,6 +3,7 @@ import type { Clock } from '#support/time/clock';
 import type { CommandLauncher } from '../processes/commands.ts';
 import type { ProcessScans } from '../processes/scans.ts';
 import type { Fetcher } from '../sandbox/fetcher.ts';
+import type { TrustedAliases } from './alias-trust.ts';
 import type { ProcessEnvironment, ResolveSecret } from './environment.ts';
 import type { TaskProber } from './probe.ts';
 import type { TaskSpec } from './task-spec.ts';
@@ -16,9 +17,9 @@ export interface TaskTools {
   fetcher: Fetcher;
   /** Resolves once an isolated cluster's list is in force, and at once in other clusters. */
   waitForRouter(signal: AbortSignal): Promise<void>;
-  /** Reads the certificate of the authority that tasks trust for the cluster's `https://` aliases, if it has any. */
-  readAliasAuthority(): Promise<string | undefined>;
-  /** Returns the variables by which a process of the node trusts that authority. @param own the task's variables */
+  /** @returns undefined unless the cluster has `https://` aliases */
+  readTrustedAliases(): Promise<TrustedAliases | undefined>;
+  /** Returns the variables by which a process of the node reaches and trusts those. @param own the task's variables */
   prepareProcessTrust(own: ProcessEnvironment): Promise<ProcessEnvironment>;
   resolveSecret: ResolveSecret;
   /** The secret values that tasks were given. A task keeps its value when the secret is changed or removed. */

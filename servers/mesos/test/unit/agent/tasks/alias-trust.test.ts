@@ -6,7 +6,12 @@ import { rootCertificates } from 'node:tls';
 import { expect, it } from 'vitest';
 import { buildJavaTrustStore, listJavaCertificates, listPemCertificates } from '#support/secrets/trust-stores';
 import { signNamesOnce } from '#support/secrets/x509';
-import { buildTrustVariables, trustFolder, writeTrustStores } from '../../../../src/agent/tasks/alias-trust.ts';
+import {
+  buildProxyExemptions,
+  buildTrustVariables,
+  trustFolder,
+  writeTrustStores,
+} from '../../../../src/agent/tasks/alias-trust.ts';
 
 it.each(['SSL_CERT_FILE', 'REQUESTS_CA_BUNDLE', 'NODE_EXTRA_CA_CERTS'])("leaves a task's own %s alone", (name) => {
   expect(buildTrustVariables({})).toHaveProperty(name);
@@ -42,4 +47,12 @@ it("writes stores with the aliases' authority, the public ones, and those of the
   expect(encode(listPemCertificates(await readFile(join(folder.path, 'bundle.pem'), 'utf8')))).toEqual(expected);
   const java = listJavaCertificates(await readFile(join(folder.path, 'cacerts')));
   expect(encode(java)).toEqual([...expected, ...encode([toDer(ofJava)])]);
+});
+
+it("exempts the aliases from a task's proxy, and changes nothing without one", () => {
+  const hosts = ['pay.test', '*.s3.test'];
+  const list = '.mesos,pay.test,.s3.test';
+  const own = { https_proxy: 'http://proxy.test', no_proxy: '.mesos' };
+  expect(buildProxyExemptions(own, hosts)).toEqual({ no_proxy: list, NO_PROXY: list });
+  expect(buildProxyExemptions({ no_proxy: '.mesos' }, hosts)).toEqual({});
 });
