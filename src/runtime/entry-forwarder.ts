@@ -23,7 +23,7 @@ export interface EntryForwarderSpec {
   owner: number | undefined;
 }
 
-export interface EntryForwarderState extends BackgroundState {
+export interface EntryForwarderState extends BackgroundState, Pick<EntryForwarderSpec, 'owner'> {
   /** The version of devcluster that has started the process. */
   version: string;
   /** How often the forwarder has tried to bring its ports in line with Marathon's apps. */
@@ -62,7 +62,7 @@ export function updateEntryForwarder(
     const earlier = findForwarder(paths, cluster);
     if (!earlier) {
       await endBackgroundProcess(stateFile);
-      const initialState = { version: thisBuild().version, updates: 0, ports: {} };
+      const initialState = { version: thisBuild().version, owner: settings.owner, updates: 0, ports: {} };
       launchInBackground('entry-forwarder', { ...settings, stateFile }, initialState);
     }
     // The signal would end a process that is still starting.
@@ -80,6 +80,16 @@ export function updateEntryForwarder(
     return ports;
   };
   return withLock(paths.locksDir, `entry forwarder ${cluster}`, update, { signal });
+}
+
+/** Ends a forwarder that admits other users than it should, as after a change of `network.share`. */
+export async function endEntryForwarderUnlessFor(
+  paths: StatePaths,
+  cluster: string,
+  owner: number | undefined,
+): Promise<void> {
+  const state = findForwarder(paths, cluster);
+  if (state && state.owner !== owner) await endEntryForwarder(paths, cluster);
 }
 
 /** Ends the cluster's forwarder, if it has one, and waits until its ports are free. */

@@ -1,8 +1,9 @@
-import { mkdir, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { httpCall } from '#support/http/client';
 import { skipped } from '../support/skipped.ts';
+import { askAs, refusals } from './ask-as.ts';
 import { createDockerWorkspace } from './cluster.ts';
 import { engineAnswers, testEngine } from './test-engine.ts';
 import { httpServer, makeTinyImage, tinyImage } from './tiny-image.ts';
@@ -39,6 +40,16 @@ it.skipIf(none)(
 
     await succeed('restart', '/catalog/payments');
     expect(await fetchText()).toContain('paid');
+
+    if (!skipped(process.getuid?.() === 0, "another user at an entry's address", 'needs root')) {
+      const config = await readFile(join(workspace.folder, 'devcluster.yml'), 'utf8');
+      await writeFile(join(workspace.folder, 'devcluster.yml'), `${config}network: { share: true }\n`);
+      await succeed('up');
+      expect(await askAs(65534, PAYMENTS_URL)).toBe(0);
+      await writeFile(join(workspace.folder, 'devcluster.yml'), config);
+      await succeed('up');
+      expect(refusals).toContain(await askAs(65534, PAYMENTS_URL));
+    }
 
     await succeed('down', '--yes');
     await expect(fetchText()).rejects.toThrow('ECONNREFUSED');

@@ -4,6 +4,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import { httpCall } from '#support/http/client';
+import { deadlineMs } from '../support/deadline.ts';
 import { it } from './fixture.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
 
@@ -83,7 +84,7 @@ it('keeps the address of an entry that moves to another node, beside a temporary
     body,
     headers: { 'Content-Type': 'application/json' },
   });
-  await expect.poll(() => fetchText(one), { timeout: 30_000 }).not.toBe(before);
+  await expect.poll(() => fetchText(one), { timeout: deadlineMs }).not.toBe(before);
 
   const temporary = await workspace.spawn('run', '--nodes', '1', '--', 'printenv', 'ONE_URL');
   expect(temporary.stdout).toMatch(/^http:/);
@@ -102,5 +103,5 @@ it('shows no URL for an app without a port, but opens one that listens anyway', 
   for (const args of [['apps'], ['apps', '--json'], ['status', '--json'], ['status', 'worker'], ['up']])
     expect((await workspace.run(...args)).stdout).not.toContain(`worker.${cluster.name}.localhost`);
   expect((await workspace.run('open', 'worker')).stderr).toContain('has no running task with a port');
-  await expect.poll(async () => (await workspace.run('open', 'quiet')).code, { timeout: 30_000 }).toBe(0);
+  await expect.poll(async () => (await workspace.run('open', 'quiet')).code, { timeout: deadlineMs }).toBe(0);
 });

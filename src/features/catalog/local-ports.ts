@@ -6,7 +6,12 @@ import { messageOf } from '#support/errors';
 import { createClusterClients } from '../../cluster/access/clients.ts';
 import { isTemporary, type PlannedRecord } from '../../cluster/state/record.ts';
 import { listEntryPortCandidates } from '../../runtime/allocation/candidates.ts';
-import { type EntryPorts, readEntryPorts, updateEntryForwarder } from '../../runtime/entry-forwarder.ts';
+import {
+  type EntryPorts,
+  endEntryForwarderUnlessFor,
+  readEntryPorts,
+  updateEntryForwarder,
+} from '../../runtime/entry-forwarder.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import { findOwnerUid } from '../../runtime/port-owner.ts';
 import { publishedTaskHost, taskHost } from '../../topology/task-address.ts';
@@ -28,13 +33,14 @@ export async function openEntryPorts(
   if (!getsEntryPorts(record)) return {};
   const { name, plan } = record;
   const paths = statePaths(env);
+  // The ports admit the same users as the tasks' own ports, which only the port forwarder restricts.
+  const owner = plan.portForwarder && findOwnerUid(plan);
+  await endEntryForwarderUnlessFor(paths, name, owner);
   const earlier = readEntryPorts(paths, name);
   try {
     const apps = knownApps ?? (await createClusterClients(plan).marathon.apps());
     const ids = listAppsWithUrlPort(apps, plan.domain).map(({ id }) => id);
     if (ids.length === Object.keys(earlier).length && ids.every((id) => id in earlier)) return earlier;
-    // The ports admit the same users as the tasks' own ports, which only the port forwarder restricts.
-    const owner = plan.portForwarder && findOwnerUid(plan);
     const ports = await updateEntryForwarder(paths, { cluster: name, stateHome: dirname(paths.root), owner }, signal);
     for (const [id, port] of Object.entries(ports)) {
       const [usual] = listEntryPortCandidates(name, id);
