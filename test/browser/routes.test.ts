@@ -27,8 +27,8 @@ const web = {
 
 const idle = { cmd: 'exec sleep 1000', cpus: 0.1, mem: 32, instances: 0 };
 const others = [
-  { ...idle, id: 'api' },
-  { ...idle, id: 'worker', portDefinitions: [] },
+  { ...idle, id: 'api', portDefinitions: [{ port: 0 }] },
+  { ...idle, id: 'worker' },
 ];
 
 describe.skipIf(noBrowser)('the console of a cluster with a load balancer', () => {
