@@ -217,6 +217,21 @@ describe.skipIf(none)('an https:// alias', () => {
     expect(stdout).toContain('mock pay.example.com/');
   });
 
+  it("is reached by an intercepted app's program through a variable", async () => {
+    await write('local.json', {
+      id: '/local',
+      cmd: stayUp,
+      cpus: 0.1,
+      mem: 32,
+      env: { PAY_URL: 'https://a.s3.example.com:8443/v1' },
+    });
+    await workspace.run('deploy', 'local.json', '--json').json();
+    const script = 'fetch(process.env.PAY_URL).then((r) => r.text()).then(console.log)';
+    const { stdout } = await workspace.spawn('intercept', '/local', '--', process.execPath, '-e', script);
+    await workspace.run('remove', '/local', '--yes');
+    expect(stdout).toContain('mock a.s3.example.com:8443/v1');
+  });
+
   it("isn't sent to a task's proxy", async () => {
     const { stdout } = await workspace.spawn(
       'job',

@@ -19,9 +19,14 @@ function describeLeftOut(count: number): string {
   return count === 1 ? '1 other app of the project is left out.' : `${count} other apps of the project are left out.`;
 }
 
-function describeNeededApp({ id, neededBy, field, keptInstances }: NeededApp): string {
-  const reason =
-    field === undefined ? `a dependency of ${neededBy}` : `named in ${field.replace(/^env\./, '')} of ${neededBy}`;
+function describeNeed({ neededBy, field, standsInFor }: NeededApp): string {
+  if (standsInFor) return `stands in for ${standsInFor}`;
+  return field === undefined ? `a dependency of ${neededBy}` : `named in ${field.replace(/^env\./, '')} of ${neededBy}`;
+}
+
+function describeNeededApp(app: NeededApp): string {
+  const { id, keptInstances } = app;
+  const reason = describeNeed(app);
   if (keptInstances === undefined) return `${id}: ${reason}`;
   if (keptInstances > 0) return `${id}: ${reason}; deployed, so only updated if you name it`;
   return adaptCommands`${id}: ${reason}; deployed but stopped, and \`devcluster start ${id}\` starts it`;

@@ -32,6 +32,8 @@ export interface NeededApp {
   neededBy: string;
   /** The field of `neededBy` that has the app's address. It is absent for a dependency. */
   field?: string;
+  /** The `https://` alias that leads to the app, if that is why it is needed. */
+  standsInFor?: string;
   /** It is present if the app is deployed, and stays as it is. */
   keptInstances?: number;
 }

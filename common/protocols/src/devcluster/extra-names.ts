@@ -38,13 +38,14 @@ export function validateAlias({ host, httpsPort, target }: Alias, domain: string
     // Source: RFC 9525, 6.3. OpenSSL also refuses a wildcard for a top-level domain.
     if (host.includes('*') && !/^\*(\.[^.*]+){2,}$/.test(host))
       return 'can only have `*` as its first label, followed by at least two others, since clients accept no other certificate';
-    if ('name' in parsed) return "must be an app's id such as /payments-mock, or the name of a catalog entry";
   }
   const isValid =
     'name' in parsed
-      ? /^[\w.-]{1,253}$/.test(parsed.name)
+      ? httpsPort === undefined && /^[\w.-]{1,253}$/.test(parsed.name)
       : !/^[\d.]+$/.test(target) && parsed.ids.every((id) => !isRoot(id) && validatePathId(id).length === 0);
   if (isValid) return undefined;
+  if (httpsPort !== undefined)
+    return "must be an app's id such as /payments-mock, or the name of a catalog entry, without a port";
   return `must be an app's id such as /shop/db, the name of a catalog entry, or a name that ends in .${domain}, without a port`;
 }
 

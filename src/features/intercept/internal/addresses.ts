@@ -12,6 +12,8 @@ export interface HostAndPort {
   host: string;
   /** Undefined if the variables don't say which port the app connects to. */
   port: number | undefined;
+  /** Is set if a replacement takes plain HTTP where the original address has TLS. */
+  dropsTls?: boolean;
 }
 
 /** The groups are a URL's beginning with its credentials, its scheme, the host, and the port. */
@@ -64,7 +66,8 @@ function replaceInText(
     const host = word.toLowerCase().replace(/\.$/, '');
     const isHost = hosts.has(host) && (prefix || digits || host.includes('.') || expectsHost);
     const replacement = isHost && replace({ host, port: toPort(digits) ?? schemePorts.get(scheme.toLowerCase()) });
-    return replacement ? `${prefix}${formatAddress(replacement)}` : match;
+    if (!replacement) return match;
+    return `${replacement.dropsTls ? prefix.replace(/^(http|ws)s/i, '$1') : prefix}${formatAddress(replacement)}`;
   });
 }
 

@@ -1,7 +1,10 @@
 /** Gives the cluster's addresses in an app's variables local ports, which lead into the cluster. */
+
 import { randomInt } from 'node:crypto';
 import { createServer as createHttpServer, request } from 'node:http';
 import { type AddressInfo, connect, createServer, isIPv4, type Server, type Socket } from 'node:net';
+import { connect as connectTls } from 'node:tls';
+import { findAlias, findHttpsAlias } from '#protocols/devcluster/aliases';
 import type { AppDefinition } from '#protocols/marathon/types';
 import { messageOf } from '#support/errors';
 import { pipeAfterHeaders } from '#support/http/upgrades';
@@ -39,7 +42,9 @@ export async function forwardAddresses(
     try {
       const local = await forwardAddress(forwarder, address);
       localAddresses.set(key, local);
-      session.progress.note(`${variable}: ${key} is at ${formatAddress(local)}`);
+      session.progress.note(
+        `${variable}: ${key} is at ${formatAddress(local)}${local.dropsTls ? ', as plain HTTP' : ''}`,
+      );
     } catch (error) {
       session.progress.warn(`${variable}: ${key} won't work on this machine: ${messageOf(error)}`);
     }
@@ -55,8 +60,18 @@ function isInCluster({ plan }: PlannedRecord, host: string): boolean {
 
 /** @returns the local address */
 async function forwardAddress(forwarder: Forwarder, { host, port }: HostAndPort): Promise<HostAndPort> {
-  if (port !== undefined)
-    return { host: '127.0.0.1', port: await listen(forwarder, { host: '127.0.0.1', port: 0 }, host, port) };
+  const { aliases } = forwarder.record.config.network;
+  if (port !== undefined) {
+    const localPort = await listen(forwarder, { host: '127.0.0.1', port: 0 }, host, port);
+    return { host: '127.0.0.1', port: localPort, dropsTls: findHttpsAlias(aliases, host, port) !== undefined };
+  }
+  if (findAlias(aliases, host)?.httpsPort) {
+    // The name itself would lead to the real service.
+    forwarder.session.progress.warn(
+      `${host} won't work on this machine: an https:// alias needs a URL in the variable`,
+    );
+    return { host: `${host}.invalid`, port };
+  }
   // The app knows the port by itself, so that number must stay. On Linux, a loopback address of its own keeps it free.
   const ports = findPortsOfHost(host, forwarder.apps, forwarder.record.config.network);
   if (ports.length === 0) throw new Error('the variable names no port, and no app has a fixed one at that name');
@@ -73,10 +88,13 @@ async function listen(forwarder: Forwarder, at: { host: string; port: number }, 
       if (!session.scope.closed) session.progress.warn(`${host}:${port} can't be reached: ${messageOf(error)}`);
       throw error;
     });
-  const server =
-    port === 80 && record.config.loadBalancer
-      ? createVirtualHostProxy(host, open)
-      : createServer({ allowHalfOpen: true, noDelay: true }, (client) => spliceSockets(client, open()));
+  const isHttpsAlias = findHttpsAlias(record.config.network.aliases, host, port) !== undefined;
+  // This machine doesn't trust the aliases' authority, and the connection only passes the cluster.
+  const openTls = async () => connectTls({ socket: await open(), servername: host, rejectUnauthorized: false });
+  const isHttp = isHttpsAlias || (port === 80 && record.config.loadBalancer);
+  const server = isHttp
+    ? createVirtualHostProxy(isHttpsAlias && port !== 443 ? `${host}:${port}` : host, isHttpsAlias ? openTls : open)
+    : createServer({ allowHalfOpen: true, noDelay: true }, (client) => spliceSockets(client, open()));
   server.on('connection', (client: Socket) => trackSocket(session, client));
   await network.listen(server, at);
   server.on('error', () => {});
@@ -94,7 +112,7 @@ async function connectToCluster({ session, record }: Forwarder, host: string, po
   return trackSocket(session, connect({ host: address, port, allowHalfOpen: true, noDelay: true }));
 }
 
-/** On port 80 the load balancer chooses the app by the header `Host`, so this proxy restores the name there. */
+/** The load balancer's port 80 and the `https://` aliases choose the app by the header `Host`, so this proxy restores the name. */
 function createVirtualHostProxy(host: string, open: () => Promise<Socket>): Server {
   const server = createHttpServer({ requestTimeout: 0 }, async (incoming, response) => {
     const socket = await open().catch(() => undefined);

@@ -1,4 +1,6 @@
 // Decides which of a project's apps some ids stand for. Everything in this file is pure.
+import { formatHttpsOrigin, listHttpsAliases } from '#protocols/devcluster/aliases';
+import { listTargetIds } from '#protocols/devcluster/extra-names';
 import { isIdInGroup, isRoot, toAbsoluteId } from '#protocols/marathon/definition/path-id';
 import { allApps, type Definitions } from '../../definitions/definition.ts';
 import { createNeedFinder } from '../../preflight/needed-apps.ts';
@@ -15,11 +17,17 @@ export function resolveSelection(
   const projectIds = listAppIds(project);
   const named = projectIds.filter((id) => ids.some((argument) => isNamedBy(id, argument)));
   const findNeeds = createNeedFinder(project, network);
+  // The address of an outside service is often only in the code, so any app may need its stand-in.
+  const standIns = listHttpsAliases(network.aliases).flatMap((alias) =>
+    listTargetIds(alias.target)
+      .filter((id) => projectIds.includes(id))
+      .map((id) => ({ id, standsInFor: formatHttpsOrigin(alias) })),
+  );
   const reached = new Set(named);
   const needed: NeededApp[] = [];
   // The loop also visits the ids that it adds, so it finds indirect needs.
   for (const neededBy of isExact ? [] : reached)
-    for (const need of findNeeds(neededBy)) {
+    for (const need of [...findNeeds(neededBy), ...standIns]) {
       if (reached.has(need.id)) continue;
       reached.add(need.id);
       const keptInstances = deployedInstances?.get(need.id);

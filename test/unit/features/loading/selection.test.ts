@@ -136,6 +136,12 @@ describe('an app is needed for', () => {
     expect((await select(['/web'], { aliases })).ids).toEqual(['/web', '/shop/api']);
   });
 
+  it('an https:// alias, whose address may only be in the code', async () => {
+    const { select, lines } = createProject({ 'apps.json': [app('/web'), app('/mock'), app('/other')] });
+    expect((await select(['/web'], { aliases: { 'https://pay.test': 'mock' } })).ids).toEqual(['/web', '/mock']);
+    expect(lines).toContain('/mock: stands in for https://pay.test');
+  });
+
   it("a pod's address in another pod", async () => {
     const web = pod('/web', { environment: { API: 'http://api.marathon.mesos' } });
     expect((await createProject({ 'a.json': [web, pod('/api'), pod('/x')] }).select(['/web'])).ids).toEqual([
