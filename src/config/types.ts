@@ -211,7 +211,7 @@ export interface Patch {
 }
 
 /** Where to read a secret's value when an app needs it. */
-export type SecretSource = { file: string } | { env: string; fallbackEnv?: string | undefined };
+type SecretSource = { file: string } | { env: string; fallbackEnv?: string | undefined };
 
 /** A secret of the cluster. Its `default` applies if neither its source nor `secret set` gives a value. */
 export type ConfiguredSecret = (SecretSource & { default?: string | undefined }) | { default: string };

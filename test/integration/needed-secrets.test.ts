@@ -1,8 +1,10 @@
 // A missing secret is reported before anything starts, and no command starts a task with a former value.
-import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
+import { openSecretStore } from '../../src/features/secrets/cluster-secrets.ts';
 import { startCluster } from '../../src/fixture/start.ts';
+import { statePaths } from '../../src/runtime/paths.ts';
 import { it } from './fixture.ts';
 import { plainApp } from './volume-apps.ts';
 import type { Workspace } from './workspace.ts';
@@ -102,6 +104,53 @@ it('gives an app the default, until the user sets a value', async ({ workspace }
   await setKey('own');
   await shell.run('up', '--json').json();
   expect([await readKey(), await listOrigins()]).toMatchObject(['own', [{ from: 'devcluster secret' }]]);
+});
+
+it('lists and removes a secret before the first `up`', async ({ workspace }) => {
+  const { shell, setKey } = createProject(workspace, web);
+  const list = (variables = {}) => shell.with({ env: variables }).run('secret', 'list', '--json').json();
+  await setKey('first');
+  expect(await list()).toMatchObject([{ name: 'pay', available: true }]);
+  await shell.run('secret', 'remove', 'pay', '--json').json();
+  expect(await list({ PAYMENTS_KEY: 'live' })).toMatchObject([{ name: 'pay', available: true }]);
+  expect(await list()).toMatchObject([{ name: 'pay', available: false }]);
+});
+
+it.for(['secret list', 'job run --env K={{secret.pay}} -- true'])(
+  'keeps the stored values when `%s` runs without their sources',
+  async (line, { workspace }) => {
+    const secrets = { pay: { env: 'PAYMENTS_KEY', default: 'mock' }, other: { file: 'other.key', default: 'mock' } };
+    const { folder, write, shell } = createProject(workspace, web, { secrets });
+    write('other.key', 'live');
+    await shell
+      .with({ env: { PAYMENTS_KEY: 'live' } })
+      .run('up', '--json')
+      .json();
+    rmSync(join(folder, 'other.key'));
+    const { code, stderr } = await shell.spawn(...line.split(' '));
+    expect(code, stderr).toBe(0);
+    const store = openSecretStore({ env: workspace.environment }, workspace.cluster);
+    expect([await store.read('pay'), await store.read('other')].map(String)).toEqual(['live', 'live']);
+    expect((await shell.spawn('deploy')).stderr).toContain('PAYMENTS_KEY is not set; its default replaces');
+  },
+);
+
+it('takes a value from `secret set` while the nodes are too old for other commands', async ({ workspace }) => {
+  const { shell, setKey, readKey, readError } = createProject(workspace, web);
+  await setKey('first');
+  await shell.run('up', '--json').json();
+  const file = join(statePaths(workspace.environment).cluster(workspace.cluster).folder, 'cluster.json');
+  const text = readFileSync(file, 'utf8');
+  // Early releases planned an agent's container without a sidecar.
+  const addContainer = (_: string, value: { component?: string } | null) =>
+    value?.component === 'mesos-agent' ? { ...value, container: {} } : value;
+  writeFileSync(file, JSON.stringify(JSON.parse(text), addContainer));
+  const [error, { stderr, code }] = [await readError('apps'), await setKey('second')];
+  writeFileSync(file, text);
+  expect(error).toMatchObject({ code: 'NODES_OUTDATED' });
+  expect(code, stderr).toBe(0);
+  await shell.run('up', '--json').json();
+  expect(await readKey()).toBe('second');
 });
 
 it('says that a source will replace a value from `secret set`, which a restart keeps', async ({ workspace }) => {

@@ -216,7 +216,8 @@ async function buildJobEnvironment(context: Context<'job'>, destination: Destina
   });
   const filled = await fillInEntries(destination, Object.fromEntries(variables));
   const { document, secretLocations } = referenceSecrets({ env: filled }, '--env');
-  await checkSecrets(context, destination, [{ source: '--env', apps: [], groups: [], secrets: secretLocations }]);
+  const definitions = [{ source: '--env', apps: [], groups: [], secrets: secretLocations }];
+  await checkSecrets(context, destination, definitions, { keepsStored: true });
   const { env } = document as { env: Record<string, string | { secret: string }> };
   return Object.entries(env).map(([name, value]) =>
     typeof value === 'string'

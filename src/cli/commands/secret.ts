@@ -1,21 +1,20 @@
 import { adaptCommands, verbatim } from '#support/command-lines';
 import { DevclusterError, messageOf, systemCode } from '#support/errors';
 import { readTextFile, resolveUserPath } from '#support/files/text-file';
-import { warnOfDaemonMismatch } from '../../cluster/daemon/mismatch.ts';
 import { checkSecretName, noSuchSecret, type SecretOrigin, secretPath } from '../../cluster/data/secret-store.ts';
-import { openSecretStore, storeSecrets } from '../../features/secrets/cluster-secrets.ts';
 import {
   describeSource,
   extractSecret,
   findOverridingSource,
+  findSecret,
+  inspectSecret,
   type SecretSources,
   storeGivenSecret,
 } from '../../features/secrets/configured.ts';
 import { parseDotenv } from '../../features/secrets/dotenv.ts';
-import { type CliCluster, openCluster } from '../cluster/open-cluster.ts';
+import type { CliCluster } from '../cluster/open-cluster.ts';
 import { announceCluster } from '../cluster/wrong-cluster.ts';
 import type { Context } from '../commands.ts';
-import { readSecretSources } from '../deploying/destination.ts';
 import { type GivenSecrets, openGivenSecrets } from '../deploying/given-secrets.ts';
 import { formatTable } from '../terminal/table.ts';
 import { confirm, readSecretInput } from '../terminal/user-input.ts';
@@ -26,11 +25,10 @@ import { confirm, readSecretInput } from '../terminal/user-input.ts';
  */
 export async function run(context: Context<'secret'>): Promise<void> {
   const { action } = context.arguments;
-  if (action === 'set') return set(context, await openGivenSecrets(context));
-  if (action === 'import') return importFile(context, await openGivenSecrets(context));
-  const cluster = await openCluster(context);
-  await warnOfDaemonMismatch(cluster.context, cluster.record);
-  return action === 'remove' ? remove(context, cluster) : list(context, cluster);
+  const given = await openGivenSecrets(context);
+  if (action === 'set') return set(context, given);
+  if (action === 'import') return importFile(context, given);
+  return action === 'remove' ? remove(context, given) : list(context, given);
 }
 
 function requireArgument(context: Context<'secret'>, example: string, what = 'secret'): string {
@@ -81,30 +79,37 @@ async function storeGivenValues(
     const source = await findOverridingSource(store, name, { ...configured, env });
     if (source)
       progress.warn(
-        `The next \`up\`, \`deploy\` or \`secret list\` replaces '${name}' with the value of the ${source}. To keep yours, change it there.`,
+        `The next \`up\` or \`deploy\` replaces '${name}' with the value of the ${source}. To keep yours, change it there.`,
       );
   }
   await cluster?.runtime.docker?.copyFilesToNodes(cluster.plan);
 }
 
-async function list(context: Context<'secret'>, cluster: CliCluster): Promise<void> {
-  const { store, sources, problems } = await storeSecrets(context, cluster, await readSecretSources(context, cluster));
-  const stored = await store.list();
-  const missing = Object.keys(sources).filter((name) => !stored.some((each) => each.name === name));
-  const document = [
-    ...(await Promise.all(
-      stored.map(async ({ name, changedAt }) => {
-        const from = describeOrigin(sources, name, await store.readOrigin(name));
-        return { name, from, available: true, changedAt };
-      }),
-    )),
-    ...missing.map((name) => ({ name, from: describeOrigin(sources, name), available: false, changedAt: undefined })),
-  ];
-  for (const problem of problems.values()) context.progress.warn(problem);
+async function list(context: Context<'secret'>, { store, sources, folder }: GivenSecrets): Promise<void> {
+  const document: { name: string; from: string; available: boolean; changedAt?: string }[] = [];
+  for (const { name, changedAt } of await store.list())
+    document.push({
+      name,
+      from: describeOrigin(sources, name, await store.readOrigin(name)),
+      available: true,
+      changedAt,
+    });
+  const environment = { env: context.env, folder, warn: context.progress.warn, keepsStored: true };
+  for (const [name, secret] of Object.entries(sources)) {
+    const { stored, choice, warning } = await inspectSecret(store, name, secret, environment);
+    if (warning !== undefined) context.progress.warn(warning);
+    if (stored) continue;
+    const origin = typeof choice === 'string' ? undefined : choice.origin;
+    document.push({
+      name: secretPath(name),
+      from: describeOrigin(sources, name, origin),
+      available: origin !== undefined,
+    });
+  }
   const rows = document.map((each) => [
     each.name,
     each.from,
-    each.changedAt?.replace('T', ' ').slice(0, 19) ?? 'not available',
+    each.changedAt?.replace('T', ' ').slice(0, 19) ?? (each.available ? 'not stored yet' : 'not available'),
   ]);
   const heading = ['SECRET', 'FROM', 'CHANGED (UTC)'].map(context.output.style.bold);
   context.output.result(
@@ -117,25 +122,24 @@ async function list(context: Context<'secret'>, cluster: CliCluster): Promise<vo
 
 function describeOrigin(sources: SecretSources['sources'], name: string, origin?: SecretOrigin): string {
   if (origin?.from === 'default') return 'default';
-  const secret = sources[name];
+  const secret = findSecret(sources, name);
   // Earlier releases didn't mark a source's value, so only a default or a replaced file shows that the user has given one.
   const isGiven = origin && !origin.from && (secret?.default !== undefined || origin.replacedFile !== undefined);
   return secret && !isGiven ? describeSource(secret) : verbatim('devcluster secret');
 }
 
-async function remove(context: Context<'secret'>, cluster: CliCluster): Promise<void> {
+async function remove(context: Context<'secret'>, { store, cluster }: GivenSecrets): Promise<void> {
   const name = requireArgument(context, adaptCommands('devcluster secret remove DB_PASSWORD'));
-  const store = openSecretStore(context, cluster.plan.name);
   if (!(await store.has(name))) throw noSuchSecret(name);
   await announceCluster(context);
   const path = secretPath(name);
-  const appsUsingSecret = await findAppsUsing(cluster, [path]);
+  const appsUsingSecret = cluster ? await findAppsUsing(cluster, [path]) : [];
   if (appsUsingSecret.length > 0)
     await confirm(context, `Remove '${name}' all the same?`, [
       `${appsUsingSecret.join(', ')} could not start new tasks then.`,
     ]);
   await store.remove(name);
-  await cluster.runtime.docker?.copyFilesToNodes(cluster.plan, [path]);
+  await cluster?.runtime.docker?.copyFilesToNodes(cluster.plan, [path]);
   context.output.result({ name, removed: true }, `The secret '${name}' is removed.`);
 }
 

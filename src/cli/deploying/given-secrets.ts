@@ -26,7 +26,8 @@ export interface GivenSecrets extends SecretSources {
 export async function openGivenSecrets(context: CommandContext): Promise<GivenSecrets> {
   let cluster: CliCluster;
   try {
-    cluster = await openCluster(context);
+    // The `up` that replaces incompatible nodes may need a secret first.
+    cluster = await openCluster(context, { allowsIncompatibleNodes: true });
   } catch (error) {
     if (!(error instanceof DevclusterError) || error.code !== 'NO_SUCH_CLUSTER') throw error;
     const loaded = await readConfiguration(context).catch(fallBackTo(undefined));

@@ -13,6 +13,11 @@ import { assertNoneIsMissing, type MissingSecret, type NeededSecret } from '../s
 import { assertAgentsResolveSecrets, recordAppsWithSecrets } from '../secrets/upstream.ts';
 import type { Destination } from '../targets/destination.ts';
 
+interface SecretCheckOptions {
+  /** Whether only the needed secrets are read, and a stored value stays as long as tasks may start with it. */
+  keepsStored?: boolean;
+}
+
 /**
  * Checks that the secrets that apps refer to exist, and that those for variables are text. It also gives
  * the nodes what they need to start these apps.
@@ -22,8 +27,9 @@ export async function checkSecrets(
   context: OperationContext,
   destination: Destination,
   definitions: readonly RenderedDefinitions[],
+  options: SecretCheckOptions = {},
 ): Promise<void> {
-  await assertSecretsAvailable(context, destination, definitions);
+  await assertSecretsAvailable(context, destination, definitions, options);
   const { cluster } = destination;
   if (cluster) await recordAppsWithSecrets(context.env, cluster, definitions).catch(publishIgnoredError);
 }
@@ -32,6 +38,7 @@ async function assertSecretsAvailable(
   context: OperationContext,
   destination: Destination,
   definitions: readonly RenderedDefinitions[],
+  options: SecretCheckOptions,
 ): Promise<void> {
   const references = definitions.flatMap((file) =>
     [...file.secrets].map(([name, at]) => ({ name, where: `${file.source}, at ${at}`, file })),
@@ -46,6 +53,7 @@ async function assertSecretsAvailable(
     context,
     destination,
     references.filter(({ file, name }) => isNeededNow(file, name)),
+    options,
   );
   await assertVariablesAreText(openSecretStore(context, cluster.record.name), definitions);
 }
@@ -82,12 +90,17 @@ async function assertSecretsUsable(
   context: OperationContext,
   { cluster, secretSources }: Destination,
   needed: readonly NeededSecret[],
-  options?: { keepsStored: boolean },
+  { keepsStored = false }: SecretCheckOptions = {},
 ): Promise<void> {
   if (!cluster) return;
   // `run` and the library have no `secretSources`, since their cluster has read its secrets at its start.
   const configured = (await secretSources?.()) ?? { sources: {}, folder: context.cwd };
-  const { store, problems, stale } = await storeSecrets(context, cluster, configured, options);
+  const neededPaths = new Set(needed.map(({ name }) => secretPath(name)));
+  const entries = Object.entries(configured.sources).filter(
+    ([name]) => !keepsStored || neededPaths.has(secretPath(name)),
+  );
+  const selected = { ...configured, sources: Object.fromEntries(entries) };
+  const { store, problems, stale } = await storeSecrets(context, cluster, selected, { keepsStored });
   const sources = secretSources ? configured.sources : cluster.record.config.secrets;
   const missing: MissingSecret[] = [];
   for (const { name, where } of needed) {

@@ -21,19 +21,21 @@ export function chooseValue(
   { read, stored, keepsStored }: Candidates,
 ): SecretValue | 'stored' | 'stale' | 'missing' {
   if (keepsStored && stored && (read || !isStale(secret, stored.origin))) return 'stored';
-  if (read) return stored && outranksSource(secret, stored, read) ? 'stored' : read;
-  const isGiven = stored && stored.origin.from === undefined;
-  if (secret.default !== undefined && !isGiven)
+  if (read) return stored && outranksSource(stored.origin, read.origin) ? 'stored' : read;
+  if (secret.default !== undefined && !(stored && isGiven(secret, stored.origin)))
     return { value: Buffer.from(secret.default), origin: { from: 'default' } };
   if (!stored) return 'missing';
   return isStale(secret, stored.origin) ? 'stale' : 'stored';
 }
 
-function outranksSource(secret: ConfiguredSecret, { value, origin }: SecretValue, read: SecretValue): boolean {
-  // Once a file has a value, that value no longer stands in for the file.
-  if (origin.from === 'default' || 'file' in secret) return false;
-  // The fallback may be another secret's variable, so it only replaces its own value.
-  return value.equals(read.value) || (read.origin.from === 'fallback' && origin.from !== 'fallback');
+/** The fallback may be another secret's variable, so it only replaces its own value or a default. */
+function outranksSource(stored: SecretOrigin, read: SecretOrigin): boolean {
+  return read.from === 'fallback' && stored.from !== 'fallback' && stored.from !== 'default';
+}
+
+/** Whether a value counts as the user's. One that the user gives in place of a file is marked with that file. */
+function isGiven(secret: ConfiguredSecret, { from, replacedFile }: SecretOrigin): boolean {
+  return from === undefined && (!('file' in secret) || replacedFile !== undefined);
 }
 
 /** Whether a value is left from a deleted default, or from a file that can't be read. */

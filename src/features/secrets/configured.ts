@@ -15,6 +15,8 @@ export interface SecretSources {
 interface SecretEnvironment extends Pick<SecretSources, 'folder'> {
   env: Readonly<Record<string, string | undefined>>;
   warn?: (message: string) => void;
+  /** See `chooseValue`. */
+  keepsStored?: boolean | undefined;
 }
 
 export interface StoredSecrets {
@@ -25,29 +27,50 @@ export interface StoredSecrets {
   stale: string[];
 }
 
-/**
- * Copies the configured secrets to the store, where agents find them.
- * @param environment.keepsStored see `chooseValue`
- */
+/** Copies the configured secrets to the store, where agents find them. */
 export async function storeConfiguredSecrets(
   store: SecretStore,
   configured: SecretSources['sources'],
-  { keepsStored, ...environment }: SecretEnvironment & { keepsStored?: boolean | undefined },
+  environment: SecretEnvironment,
 ): Promise<StoredSecrets> {
   const { changed, problems, stale }: StoredSecrets = { changed: [], problems: new Map(), stale: [] };
   for (const [name, secret] of Object.entries(configured)) {
-    const { read, problem, isAbsent } = await readSecret(name, secret, environment);
-    const stored = await readStored(store, name);
-    const choice = chooseValue(secret, { read, stored, keepsStored });
-    if (problem !== undefined && !(isAbsent && secret.default !== undefined && choice !== 'stale'))
-      problems.set(name, `${problem}${describeSubstitute(choice)}`);
+    const { stored, choice, problem, warning } = await inspectSecret(store, name, secret, environment);
+    if (warning !== undefined) problems.set(name, warning);
     if (choice === 'stale') stale.push(name);
     if (typeof choice === 'string') continue;
     const isChanged = !stored?.value.equals(choice.value);
     if (isChanged || stored?.origin.from !== choice.origin.from) await store.set(name, choice.value, choice.origin);
-    if (isChanged) changed.push(name);
+    if (!isChanged) continue;
+    changed.push(name);
+    if (choice.origin.from === 'default' && stored && stored.origin.from !== 'default')
+      environment.warn?.(`${problem ?? `the secret '${name}' has no source`}; its default replaces the stored value`);
   }
   return { changed, problems, stale };
+}
+
+interface SecretState {
+  stored: SecretValue | undefined;
+  choice: ReturnType<typeof chooseValue>;
+  /** Why the source gives no value. */
+  problem: string | undefined;
+  /** The problem and its consequence, unless the secret's default is meant for that case. */
+  warning: string | undefined;
+}
+
+/** Reads a secret's source and its stored value, and chooses between them. It stores nothing. */
+export async function inspectSecret(
+  store: SecretStore,
+  name: string,
+  secret: ConfiguredSecret,
+  environment: SecretEnvironment,
+): Promise<SecretState> {
+  const { read, problem, isAbsent } = await readSecret(name, secret, environment);
+  const stored = await readStored(store, name);
+  const choice = chooseValue(secret, { read, stored, keepsStored: environment.keepsStored });
+  const isExpected = isAbsent && secret.default !== undefined && choice !== 'stale';
+  const warning = problem === undefined || isExpected ? undefined : `${problem}${describeSubstitute(choice)}`;
+  return { stored, choice, problem, warning };
 }
 
 function describeSubstitute(choice: ReturnType<typeof chooseValue>): string {
@@ -78,8 +101,7 @@ export async function findOverridingSource(
 ): Promise<string | undefined> {
   const secret = findSecret(sources, name);
   if (!secret) return undefined;
-  const [{ read }, stored] = await Promise.all([readSecret(name, secret, environment), readStored(store, name)]);
-  const choice = chooseValue(secret, { read, stored });
+  const { stored, choice } = await inspectSecret(store, name, secret, environment);
   return typeof choice === 'string' || stored?.value.equals(choice.value) ? undefined : describeSource(secret);
 }
 

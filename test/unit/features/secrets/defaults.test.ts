@@ -10,16 +10,18 @@ async function setUp() {
   const folder = await createRepository({ 'live.key': 'live' });
   const context = { env: { XDG_STATE_HOME: folder } };
   const store = openSecretStore(context, 'test');
+  const warnings: string[] = [];
+  const warn = (message: string) => void warnings.push(message);
   const resolve = async (key: ConfiguredSecret, env = {}, keepsStored = false) => {
-    const { stale, problems } = await storeConfiguredSecrets(store, { key }, { env, folder, keepsStored });
+    const { stale, problems } = await storeConfiguredSecrets(store, { key }, { env, folder, warn, keepsStored });
     return stale.length > 0 ? 'stale' : [String(await store.read('key')), ...problems.values()].join('; ');
   };
-  return { folder, context, store, resolve };
+  return { folder, context, store, resolve, warnings };
 }
 
 const variable = { env: 'KEY', fallbackEnv: 'OTHER', default: 'mock' };
 
-it('uses the default, without a warning, whenever the variable is unset', async () => {
+it('uses the default whenever the variable is unset', async () => {
   const { resolve } = await setUp();
   expect(await resolve(variable)).toBe('mock');
   expect(await resolve(variable, { OTHER: 'fallback' })).toBe('fallback');
@@ -33,6 +35,36 @@ it("replaces a removed file's value with the default, also for a restart", async
   expect(await resolve({ file: 'live.key', default: 'mock' })).toBe('live');
   expect(await resolve({ file: 'gone.key', default: 'mock' }, {}, true)).toBe('mock');
   expect(await resolve({ file: '.', default: 'mock' })).toMatch(/^mock; .* can't be read.*its default is used$/);
+});
+
+it('takes an unmarked value for that of the variable once they are equal', async () => {
+  const { store, resolve } = await setUp();
+  await store.set('key', 'live');
+  await resolve(variable, { OTHER: 'live' });
+  expect(await resolve(variable)).toBe('live');
+  await resolve({ env: 'KEY' }, { KEY: 'live' });
+  expect(await resolve(variable)).toBe('mock');
+});
+
+it("replaces a missing file's unmarked value with the default, but not one that was given for a file", async () => {
+  const { store, resolve } = await setUp();
+  const secret = { file: 'gone.key', default: 'mock' };
+  await store.set('key', 'live');
+  expect(await resolve(secret)).toBe('mock');
+  await store.set('key', 'own', { replacedFile: 'gone.key' });
+  expect(await resolve(secret)).toBe('own');
+  expect(await resolve({ ...secret, file: 'renamed.key' })).toBe('stale');
+});
+
+it("warns only when the default replaces a source's value", async () => {
+  const { resolve, warnings } = await setUp();
+  await resolve({ ...variable, default: 'first' });
+  await resolve(variable);
+  await resolve(variable, { KEY: 'live' });
+  expect(warnings).toEqual([]);
+  await resolve(variable);
+  await resolve(variable);
+  expect(warnings).toEqual([expect.stringMatching(/KEY or OTHER is not set; its default replaces the stored value$/)]);
 });
 
 it('applies an edited default, and refuses a deleted one', async () => {
