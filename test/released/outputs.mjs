@@ -134,7 +134,12 @@ export function differences(released, now) {
     const isInGone = (path) => gone.some((outer) => path.startsWith(`${outer}.`) || path.startsWith(`${outer}[`));
     return Object.entries(shape).flatMap(([path, types]) => {
       const found = now[line]?.[path];
-      const field = path.match(/[\w-]+/g)?.slice(-1) ?? [];
+      // A key that is an app's id is named by the field that has it.
+      const field =
+        path
+          .replace(/\.\/[^.]*$/, '')
+          .match(/[\w-]+/g)
+          ?.slice(-1) ?? [];
       if (!found) return isInGone(path) ? [] : [{ text: `${line}: ${path} is gone`, names: [command, ...field] }];
       if (found.every((type) => types.includes(type))) return [];
       const names = [command, ...(['exit code', '.error.code'].includes(path) ? found : field)];

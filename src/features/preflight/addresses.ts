@@ -55,7 +55,8 @@ export function checkAddresses(
     config,
     network: createTaskNetwork(config, plan),
     blocked: hasEmbeddedDns ? (config.network.blocked ?? []) : [],
-    servesHttps: hasEmbeddedDns && plan?.runtime === 'docker' && !runsUpstream(plan, 'mesos-agent'),
+    servesHttps:
+      hasEmbeddedDns && (plan ?? config).runtime !== 'process' && !(plan && runsUpstream(plan, 'mesos-agent')),
     served: new Set([...services, ...nodes]),
     definitions: all.map(({ spec }) => spec),
     tasks: indexTaskNames(all),

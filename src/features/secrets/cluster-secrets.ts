@@ -118,7 +118,7 @@ export function createPlainSecretReader(
 async function assertIsNoDefault(store: SecretStore, name: string): Promise<void> {
   if ((await store.readOrigin(name)).from !== 'default') return;
   throw new DevclusterError('usage', 'SECRET_MISSING', `The secret '${name}' has its default, which no target gets`, {
-    hint: adaptCommands`Give it a value with \`devcluster secret set ${name}\`, or leave out --plain-secrets.`,
+    hint: adaptCommands`Give it a value with \`devcluster secret set ${name}\`, or by its source and \`devcluster up\`. Or leave out --plain-secrets.`,
     details: { secrets: [name] },
   });
 }

@@ -141,9 +141,12 @@ export async function readSecret(
 ): Promise<SourceReading> {
   const prefix = `the secret '${name}' can't be read`;
   if ('env' in secret) {
-    const value = env[secret.env] ?? env[secret.fallbackEnv ?? secret.env];
+    // CI services pass a secret that they lack as an empty variable, which must not hide the default.
+    const readVariable = (variable: string) =>
+      secret.default === undefined ? env[variable] : env[variable] || undefined;
+    const value = readVariable(secret.env) ?? readVariable(secret.fallbackEnv ?? secret.env);
     if (value === undefined) return { problem: `${prefix}: the ${describeSource(secret)} is not set`, isAbsent: true };
-    const from = env[secret.env] === undefined ? 'fallback' : 'source';
+    const from = readVariable(secret.env) === undefined ? 'fallback' : 'source';
     return { read: { value: Buffer.from(value), origin: { from } } };
   }
   if (!('file' in secret)) return {};

@@ -30,6 +30,12 @@ it('uses the default whenever the variable is unset', async () => {
   expect(await resolve(variable)).toBe('mock');
 });
 
+it('takes an empty variable for an unset one only if there is a default', async () => {
+  const { resolve } = await setUp();
+  expect(await resolve(variable, { KEY: '' })).toBe('mock');
+  expect(await resolve({ env: 'KEY' }, { KEY: '' })).toBe('');
+});
+
 it("replaces a removed file's value with the default, also for a restart", async () => {
   const { resolve } = await setUp();
   expect(await resolve({ file: 'live.key', default: 'mock' })).toBe('live');
