@@ -17,7 +17,9 @@ export function readRecordedInterface<T>(file: 'outputs.json' | 'surface.json'):
 export function listUnannounced(changes: readonly InterfaceChange[], changelog = read('../../CHANGELOG.md')): string[] {
   // The heading of a release has its commit.
   const [unreleased = ''] = changelog.split(/^## \S+ \([0-9a-f]+\)/m);
-  const notes = (unreleased.split('### Upgrade notes')[1] ?? '').split(/^- /m).map(listNames);
+  // Each row of the tables is one note.
+  const [tables = ''] = (unreleased.split('### Upgrade notes')[1] ?? '').split('\n### ');
+  const notes = tables.split('\n').map(listNames);
   const isAnnounced = ({ names }: InterfaceChange) => notes.some((note) => names.every((name) => note.includes(name)));
   return changes.filter((change) => !isAnnounced(change)).map(({ text }) => text);
 }

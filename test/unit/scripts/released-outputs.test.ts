@@ -33,20 +33,22 @@ const changelog = `# Changelog
 
 ## 2.0.0 – unreleased
 
+### Upgrade notes
+
+|If you use|Do this|
+|---|---|
+|\`nodes[].ports\` of \`status --json\`|Read \`endpoints\`.|
+|the exit code of \`up\`|Expect 7 if a name is taken.|
+
 ### New
 
 - \`list\` has \`folder\`.
-
-### Upgrade notes
-
-- \`status --json\` has no \`nodes[].ports\`. Read \`endpoints\`.
-- \`up\` exits with 7 if a name is taken.
 
 ## 1.0.0 (abcdef0) – 2027-01-01
 
 ### Upgrade notes
 
-- \`down\` has no \`removed\`.
+|\`removed\` of \`down\`|Leave it out.|
 `;
 
 it.each([
