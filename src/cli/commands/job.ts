@@ -217,7 +217,7 @@ async function buildJobEnvironment(context: Context<'job'>, destination: Destina
   const filled = await fillInEntries(destination, Object.fromEntries(variables));
   const { document, secretLocations } = referenceSecrets({ env: filled }, '--env');
   const definitions = [{ source: '--env', apps: [], groups: [], secrets: secretLocations }];
-  await checkSecrets(context, destination, definitions, { keepsStored: true });
+  await checkSecrets(context, destination, definitions, { keepsStored: 'without-source' });
   const { env } = document as { env: Record<string, string | { secret: string }> };
   return Object.entries(env).map(([name, value]) =>
     typeof value === 'string'

@@ -1,5 +1,6 @@
 // Keeps the stable ports of a cluster's entries open on this machine; see runtime/entry-forwarder.ts.
 
+import { statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { AppInfo } from '#protocols/marathon/types';
 import { messageOf } from '#support/errors';
@@ -34,7 +35,8 @@ export async function openEntryPorts(
   const { name, plan } = record;
   const paths = statePaths(env);
   // The ports admit the same users as the tasks' own ports, which only the port forwarder restricts.
-  const owner = plan.portForwarder && findOwnerUid(plan);
+  // Root may run this command on a user's cluster, so the folder tells who has started it.
+  const owner = plan.portForwarder && findOwnerUid(plan, statSync(paths.cluster(name).folder).uid);
   await endEntryForwarderUnlessFor(paths, name, owner);
   const earlier = readEntryPorts(paths, name);
   try {

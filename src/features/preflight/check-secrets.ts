@@ -7,6 +7,7 @@ import type { OperationContext } from '../context.ts';
 import { allApps } from '../definitions/definition.ts';
 import type { RenderedDefinitions } from '../definitions/render.ts';
 import { usedSecrets } from '../definitions/secret-references.ts';
+import type { KeepsStored } from '../secrets/choose-value.ts';
 import { assertVariablesAreText, openSecretStore, storeSecrets } from '../secrets/cluster-secrets.ts';
 import { findSecret } from '../secrets/configured.ts';
 import { assertNoneIsMissing, type MissingSecret, type NeededSecret } from '../secrets/missing.ts';
@@ -15,7 +16,7 @@ import type { Destination } from '../targets/destination.ts';
 
 interface SecretCheckOptions {
   /** Whether only the needed secrets are read, and a stored value stays as long as tasks may start with it. */
-  keepsStored?: boolean;
+  keepsStored?: KeepsStored;
 }
 
 /**

@@ -7,12 +7,14 @@ export interface SecretValue {
   origin: SecretOrigin;
 }
 
+/** Whether a stored value stays as long as tasks may start with it: always, as for a restart, or unless its source has one. */
+export type KeepsStored = boolean | 'without-source';
+
 interface Candidates {
   /** What the secret's variable or file holds now. */
   read: SecretValue | undefined;
   stored: SecretValue | undefined;
-  /** Whether a stored value stays as long as tasks may start with it, as for a restart. */
-  keepsStored?: boolean | undefined;
+  keepsStored?: KeepsStored | undefined;
 }
 
 /** @returns what is to be stored, or else the state of what is there. No task may start with a stale value. */
@@ -20,9 +22,10 @@ export function chooseValue(
   secret: ConfiguredSecret,
   { read, stored, keepsStored }: Candidates,
 ): SecretValue | 'stored' | 'stale' | 'missing' {
-  if (keepsStored && stored && (read || !isStale(secret, stored.origin))) return 'stored';
+  if (keepsStored && stored && (read ? keepsStored === true : !isStale(secret, stored.origin))) return 'stored';
   if (read) return stored && outranksSource(stored.origin, read.origin) ? 'stored' : read;
-  if (secret.default !== undefined && !(stored && isGiven(secret, stored.origin)))
+  // A value without an origin may be the only copy of one from `secret set`.
+  if (secret.default !== undefined && (!stored || stored.origin.from !== undefined))
     return { value: Buffer.from(secret.default), origin: { from: 'default' } };
   if (!stored) return 'missing';
   return isStale(secret, stored.origin) ? 'stale' : 'stored';
@@ -31,11 +34,6 @@ export function chooseValue(
 /** The fallback may be another secret's variable, so it only replaces its own value or a default. */
 function outranksSource(stored: SecretOrigin, read: SecretOrigin): boolean {
   return read.from === 'fallback' && stored.from !== 'fallback' && stored.from !== 'default';
-}
-
-/** Whether a value counts as the user's. One that the user gives in place of a file is marked with that file. */
-function isGiven(secret: ConfiguredSecret, { from, replacedFile }: SecretOrigin): boolean {
-  return from === undefined && (!('file' in secret) || replacedFile !== undefined);
 }
 
 /** Whether a value is left from a deleted default, or from a file that can't be read. */

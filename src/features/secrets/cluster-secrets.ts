@@ -15,7 +15,7 @@ import { statePaths } from '../../runtime/paths.ts';
 import type { OperationContext } from '../context.ts';
 import { allApps, type Definitions } from '../definitions/definition.ts';
 import { secretVariables } from '../definitions/secret-references.ts';
-import { toWorktreeOrigin } from './choose-value.ts';
+import { type KeepsStored, toWorktreeOrigin } from './choose-value.ts';
 import { findSecret, type SecretSources, type StoredSecrets, storeConfiguredSecrets } from './configured.ts';
 
 /**
@@ -39,7 +39,7 @@ export async function storeSecrets(
   context: OperationContext,
   { record, runtime }: OpenCluster,
   { sources: sourcesByName, folder }: SecretSources,
-  { keepsStored = false } = {},
+  { keepsStored }: { keepsStored?: KeepsStored } = {},
 ): Promise<Pick<SecretSources, 'sources'> & StoredSecrets & { store: SecretStore }> {
   const store = openSecretStore(context, record.name);
   const sources = Object.fromEntries(Object.entries(sourcesByName).map(([name, source]) => [secretPath(name), source]));

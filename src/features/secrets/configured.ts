@@ -3,7 +3,7 @@ import { messageOf, systemCode } from '#support/errors';
 import { readPlainFile } from '#support/files/text-file';
 import { type SecretStore, secretPath } from '../../cluster/data/secret-store.ts';
 import type { ConfiguredSecret } from '../../config/types.ts';
-import { chooseValue, type SecretValue, toGivenOrigin } from './choose-value.ts';
+import { chooseValue, type KeepsStored, type SecretValue, toGivenOrigin } from './choose-value.ts';
 
 /** The secrets that a configuration names. */
 export interface SecretSources {
@@ -16,7 +16,7 @@ interface SecretEnvironment extends Pick<SecretSources, 'folder'> {
   env: Readonly<Record<string, string | undefined>>;
   warn?: (message: string) => void;
   /** See `chooseValue`. */
-  keepsStored?: boolean | undefined;
+  keepsStored?: KeepsStored | undefined;
 }
 
 export interface StoredSecrets {

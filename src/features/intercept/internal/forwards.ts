@@ -4,7 +4,13 @@ import { randomInt } from 'node:crypto';
 import { createServer as createHttpServer, request } from 'node:http';
 import { type AddressInfo, connect, createServer, isIPv4, type Server, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { findAlias, findHttpsAlias } from '#protocols/devcluster/aliases';
+import {
+  findAlias,
+  findHttpsAlias,
+  formatHttpsOrigin,
+  listHttpsAliases,
+  matchesAliasHost,
+} from '#protocols/devcluster/aliases';
 import type { AppDefinition } from '#protocols/marathon/types';
 import { messageOf } from '#support/errors';
 import { pipeAfterHeaders } from '#support/http/upgrades';
@@ -48,6 +54,13 @@ export async function forwardAddresses(
     } catch (error) {
       session.progress.warn(`${variable}: ${key} won't work on this machine: ${messageOf(error)}`);
     }
+  const unreplaced = listHttpsAliases(record.config.network.aliases).filter(
+    (alias) => ![...found.values()].some(({ host }) => matchesAliasHost(alias.host, host)),
+  );
+  if (unreplaced.length > 0)
+    session.progress.warn(
+      `On this machine, an address in your code leads to the real ${unreplaced.map(formatHttpsOrigin).join(' and ')}. Only a URL in one of the app's variables follows its alias.`,
+    );
   return replaceAddresses(variables, (address) => localAddresses.get(formatAddress(address)));
 }
 

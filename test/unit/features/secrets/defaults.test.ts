@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { copyMissingSecrets } from '../../../../src/cluster/data/secret-store.ts';
 import { loadConfig } from '../../../../src/config/load.ts';
 import type { ConfiguredSecret } from '../../../../src/config/types.ts';
+import type { KeepsStored } from '../../../../src/features/secrets/choose-value.ts';
 import { createPlainSecretReader, openSecretStore } from '../../../../src/features/secrets/cluster-secrets.ts';
 import { listUnsourcedSecrets, storeConfiguredSecrets } from '../../../../src/features/secrets/configured.ts';
 import { createRepository } from '../../cli/init-repository.ts';
@@ -12,7 +13,7 @@ async function setUp() {
   const store = openSecretStore(context, 'test');
   const warnings: string[] = [];
   const warn = (message: string) => void warnings.push(message);
-  const resolve = async (key: ConfiguredSecret, env = {}, keepsStored = false) => {
+  const resolve = async (key: ConfiguredSecret, env = {}, keepsStored: KeepsStored = false) => {
     const { stale, problems } = await storeConfiguredSecrets(store, { key }, { env, folder, warn, keepsStored });
     return stale.length > 0 ? 'stale' : [String(await store.read('key')), ...problems.values()].join('; ');
   };
@@ -28,6 +29,13 @@ it('uses the default whenever the variable is unset', async () => {
   expect(await resolve(variable, { KEY: 'live' })).toBe('live');
   expect(await resolve(variable, {}, true)).toBe('live');
   expect(await resolve(variable)).toBe('mock');
+});
+
+it("gives a job's own variable the source's new value, and otherwise the stored one", async () => {
+  const { resolve } = await setUp();
+  await resolve(variable, { KEY: 'old' });
+  expect(await resolve(variable, { KEY: 'new' }, 'without-source')).toBe('new');
+  expect(await resolve(variable, {}, 'without-source')).toBe('new');
 });
 
 it('takes an empty variable for an unset one only if there is a default', async () => {
@@ -52,11 +60,11 @@ it('takes an unmarked value for that of the variable once they are equal', async
   expect(await resolve(variable)).toBe('mock');
 });
 
-it("replaces a missing file's unmarked value with the default, but not one that was given for a file", async () => {
+it('never replaces a value that may be from `secret set` with the default of a missing file', async () => {
   const { store, resolve } = await setUp();
   const secret = { file: 'gone.key', default: 'mock' };
   await store.set('key', 'live');
-  expect(await resolve(secret)).toBe('mock');
+  expect(await resolve(secret)).toBe('stale');
   await store.set('key', 'own', { replacedFile: 'gone.key' });
   expect(await resolve(secret)).toBe('own');
   expect(await resolve({ ...secret, file: 'renamed.key' })).toBe('stale');
