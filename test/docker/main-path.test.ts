@@ -10,7 +10,7 @@ import { skipped } from '../support/skipped.ts';
 import { noTerminal } from '../support/terminal.ts';
 import { postgresVersion } from './guide-images.ts';
 import { type PageOptions, readSteps } from './manual/page.ts';
-import { createProject, driver, type Project } from './manual/project.ts';
+import { createProject, driver, type Project, type ProjectFolder } from './manual/project.ts';
 import { createReader } from './manual/reader.ts';
 import { engineAnswers } from './test-engine.ts';
 
@@ -25,7 +25,7 @@ const notRun: PageOptions['notRun'] = [
   ['npm install', 'needs a registry; the test provides the driver'],
 ];
 
-const readFile = ({ folder }: Project, path: string) => readFileSync(join(folder, path), 'utf8');
+const readFile = ({ folder }: ProjectFolder, path: string) => readFileSync(join(folder, path), 'utf8');
 
 /** Stands in for `npm install`. */
 function linkPackages({ folder }: Project): void {

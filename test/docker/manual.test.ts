@@ -4,6 +4,7 @@
 // - A block below Part of **`devcluster.yml`** must be in that file. Its lines that end in `# add this line` are added.
 // - The commands of `console` and `sh` blocks run in a terminal. They must succeed, unless they show `error:`.
 // - The lines that a `console` block shows must appear in that order. Times, ports and ids may differ, and `…` is any text.
+//   A host may only differ if both are addresses that a cluster picks for its nodes.
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -12,7 +13,7 @@ import { noTerminal } from '../support/terminal.ts';
 import { postgresVersion } from './guide-images.ts';
 import { applyExcerpt, type PageOptions, readSteps } from './manual/page.ts';
 import { createProject, driver, type Project } from './manual/project.ts';
-import { createReader } from './manual/reader.ts';
+import { createReader, followSteps } from './manual/reader.ts';
 import { engineAnswers } from './test-engine.ts';
 
 const title = 'the manual';
@@ -49,11 +50,6 @@ describe.skipIf(none)(title, { tags: ['release'] }, () => {
     if (options.needsRoot && skipped(process.getuid?.() === 0, `${page}.md`, 'it needs root')) skip();
     const steps = readSteps(page, options);
     const runCommand = createReader(project, options, await project.reset());
-    for (const step of steps) {
-      if ('content' in step) project.writeFile(step.path, step.content);
-      else if ('excerpt' in step) project.editFile(step.path, step.excerpt);
-      // The page goes on after a failure, so that one run reports all of its stale output.
-      else await runCommand(step).catch((error: Error) => expect.soft(false, error.message).toBe(true));
-    }
+    await followSteps(project, steps, runCommand);
   });
 });

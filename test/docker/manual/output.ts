@@ -6,7 +6,9 @@ const copiedValues =
 
 /** The other parts of a line that differ between runs, and their replacements. */
 const varyingParts: readonly (readonly [RegExp, string])[] = [
-  [/\b\d+(\.\d+){3}\b/g, 'ADDRESS'],
+  // Each cluster gets its own loopback addresses and its own subnet. Any other host, such as 127.0.0.1, must be the same.
+  [/\b127(?!\.0\.0\.1\b)(\.\d+){3}\b/g, 'LOOPBACK_ADDRESS'],
+  [/\b10(\.\d+){3}\b/g, 'SUBNET_ADDRESS'],
   [/(\d{4}-\d\d-\d\d[T ])?\d\d:\d\d(:\d\d)?/g, 'TIME'],
   [/\b[\d.]+ (ms|s|min)\b|just now/g, 'DURATION'],
   // On a busy machine, an app may have been started again before the command reports its crash.
@@ -16,8 +18,14 @@ const varyingParts: readonly (readonly [RegExp, string])[] = [
   [/\s+/g, ' '],
 ];
 
+/** Of a host with a port, only the port is masked. */
+function maskValue(value: string): string {
+  const [, host] = /^(\.localhost|[\d.]+):\d+$/.exec(value) ?? [];
+  return host === undefined ? 'VALUE' : `${host}:PORT`;
+}
+
 function normalizeLine(line: string): string {
-  const withoutValues = line.trim().replace(copiedValues, 'VALUE');
+  const withoutValues = line.trim().replace(copiedValues, maskValue);
   return varyingParts.reduce((text, [pattern, replacement]) => text.replace(pattern, replacement), withoutValues);
 }
 

@@ -1,7 +1,7 @@
 // Turns a page of the manual into the steps that its reader takes.
 import { readFileSync } from 'node:fs';
 import { findPage, parseTranscript } from '../../support/manual.ts';
-import type { Project } from './project.ts';
+import type { ProjectFolder } from './project.ts';
 
 /** What a file in manual-pages/ says about the page of the same name. */
 export interface PageOptions {
@@ -10,9 +10,11 @@ export interface PageOptions {
   /** Texts of the commands that go on until Ctrl-C, which the test presses once the shown output has appeared. */
   interrupted?: readonly string[];
   /** Does what the page's text tells its reader to do while such a command runs. */
-  whileRunning?(step: CommandStep, readScreen: () => Promise<string>, project: Project): Promise<void>;
+  whileRunning?(step: CommandStep, readScreen: () => Promise<string>, project: ProjectFolder): Promise<void>;
   /** Texts of the commands whose output a reader only sees after a moment. The test repeats them until it matches. */
   repeated?: readonly string[];
+  /** The questions that commands ask, each with a text of its command and the line that the reader types. */
+  prompts?: readonly (readonly [text: string, question: string, reply: string])[];
   /** Whether a command runs as another user, which only root can arrange without a password. */
   needsRoot?: boolean;
 }

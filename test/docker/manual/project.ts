@@ -11,7 +11,8 @@ import { applyExcerpt } from './page.ts';
 const root = join(import.meta.dirname, '../../..');
 export const driver = join(root, 'test/runners/node_modules/postgres');
 
-export interface Project {
+/** The place in which a reader types a page's commands. */
+export interface ProjectFolder {
   /** The reader's home folder, which has the project in `notes`. */
   home: string;
   folder: string;
@@ -24,6 +25,9 @@ export interface Project {
   editFile(path: string, excerpt: string): void;
   /** Runs a script in the project's folder, and returns its output. */
   runShell(script: string): string;
+}
+
+export interface Project extends ProjectFolder {
   /** Returns to a fresh copy after `up`, and returns what `up` has printed. */
   reset(): Promise<string>;
   close(): Promise<void>;
@@ -45,7 +49,7 @@ function describeWeb(apps: readonly App[]): string {
   return JSON.stringify([web?.version, web?.tasksHealthy, web?.tasks.map(({ id }) => id)]);
 }
 
-const gitIdentity = {
+export const gitIdentity = {
   GIT_AUTHOR_NAME: 'anna',
   GIT_AUTHOR_EMAIL: 'anna@example.com',
   GIT_COMMITTER_NAME: 'anna',

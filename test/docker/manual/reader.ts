@@ -1,14 +1,14 @@
 // Types a page's commands into a terminal, and checks what remains on its screen.
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { expect, vi } from 'vitest';
 import { valueOr } from '#support/errors';
 import { processesNaming } from '../../integration/workspace.ts';
 import { deadlineMs } from '../../support/deadline.ts';
 import { openTerminal } from '../../support/terminal.ts';
 import { compareOutput, substituteValues } from './output.ts';
-import type { CommandStep, PageOptions } from './page.ts';
-import type { Project } from './project.ts';
+import type { CommandStep, PageOptions, Step } from './page.ts';
+import type { ProjectFolder } from './project.ts';
 
 /** The pages show these ports in the load balancer's URLs and in the apps' own URLs. */
 const shownPorts = { balancer: '.localhost:24187', app: '.localhost:30287' };
@@ -18,10 +18,12 @@ const repeatUntilPassed = (check: () => Promise<void>) => vi.waitFor(check, { ti
 
 /**
  * Returns a function that runs one command of a page, in a shell of its own that starts in the project's folder.
- * After a command of the form `NAME=$(…)`, the later commands have that variable.
+ * After a command of the form `NAME=$(…)`, the later commands have that variable. After one that ends in `&& cd FOLDER`,
+ * they start in that folder.
  */
-export function createReader(project: Project, options: PageOptions, upOutput: string) {
-  const { cluster, folder, home } = project;
+export function createReader(project: ProjectFolder, options: PageOptions, upOutput: string) {
+  const { cluster, home } = project;
+  let { folder } = project;
   const environment = { ...project.environment };
   const values = new Map<string, string>();
   for (const [, host = '', port = ''] of upOutput.matchAll(/http:\/\/(\S+)(\.localhost:\d+)/g))
@@ -47,11 +49,22 @@ export function createReader(project: Project, options: PageOptions, upOutput: s
 
   async function runToEnd(step: CommandStep): Promise<void> {
     const { terminal, readScreen } = startCommand(step.command);
-    const code = await terminal.ended.finally(terminal.kill);
+    const code = await replyToPrompts(step, terminal.type, readScreen)
+      .then(() => terminal.ended)
+      .finally(terminal.kill);
     const output = await readScreen();
     const mustFail = /^error: /m.test(step.shown);
     if (mustFail !== (code !== 0)) throw new Error(`$ ${step.command}\n${output}\n\nThe command exited with ${code}.`);
     checkOutput(step, output);
+    folder = resolve(folder, /&& cd (\S+)\s*$/.exec(step.command)?.[1] ?? '.');
+  }
+
+  async function replyToPrompts(step: CommandStep, type: (keys: string) => void, readScreen: () => Promise<string>) {
+    for (const [text, question, reply] of options.prompts ?? []) {
+      if (!step.command.includes(text)) continue;
+      await repeatUntilPassed(async () => expect(await readScreen()).toContain(question));
+      type(`${reply}\r`);
+    }
   }
 
   async function runUntilShown(step: CommandStep): Promise<void> {
@@ -80,6 +93,19 @@ export function createReader(project: Project, options: PageOptions, upOutput: s
     if (isListed(step, options.interrupted)) return runUntilShown(step);
     return isListed(step, options.repeated) ? repeatUntilPassed(() => runToEnd(step)) : runToEnd(step);
   };
+}
+
+/** Writes a page's files and runs its commands. The page goes on after a failure, so that one run reports all stale output. */
+export async function followSteps(
+  project: ProjectFolder,
+  steps: readonly Step[],
+  runCommand: (step: CommandStep) => Promise<void>,
+): Promise<void> {
+  for (const step of steps) {
+    if ('content' in step) project.writeFile(step.path, step.content);
+    else if ('excerpt' in step) project.editFile(step.path, step.excerpt);
+    else await runCommand(step).catch((error: Error) => expect.soft(false, error.message).toBe(true));
+  }
 }
 
 /** Lists the command lines of the reader's processes. */
