@@ -137,10 +137,12 @@ it('remembers the real data of an app that an undone restore has left on empty v
   expect(readVolumes(workspace)).toEqual(removedRows);
 });
 
-it('shows earlier releases no app to start between two swaps', async () => {
+it('finishes a restore from the nested journal of 0.14.0', async () => {
   await killAt('swap 1');
-  const { apps, swap } = JSON.parse(readFileSync(findJournal(), 'utf8'));
-  expect([apps, swap]).toEqual([[], undefined]);
+  const trashRestore = JSON.parse(readFileSync(findJournal(), 'utf8'));
+  writeFileSync(findJournal(), JSON.stringify({ command: 'restore', apps: [], trashRestore }));
+  await workspace.run('start', '--json').json();
+  expect(readVolumes(workspace)).toEqual(removedRows);
 });
 
 it('keeps the volumes together if the pod is removed between two marks', async () => {

@@ -4,6 +4,7 @@ import { rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { valueOr } from '#support/errors';
 import { readTextIfExistsSync, removeEmptyFolders, writeFileAtomicSync } from '#support/files/file-io';
+import { unwrapJournal } from '../../compatibility/snapshot-journal.ts';
 import type { StatePaths } from '../../runtime/paths.ts';
 import { toStateFolderError } from './record.ts';
 
@@ -71,12 +72,6 @@ export interface JournalFile {
   remove(): void;
 }
 
-/**
- * A project may pin an earlier release, which shares the state folder. That release would take a restore from the trash
- * for a snapshot's, and start the app with a part of its data, so such a journal is nested in an empty one.
- */
-type StoredJournal = Journal & { trashRestore?: Journal };
-
 export function openJournal(
   paths: StatePaths,
   cluster: string,
@@ -88,16 +83,14 @@ export function openJournal(
       try {
         const text = readTextIfExistsSync(path) ?? '';
         // Nothing can be finished from damaged content, so it must not block the cluster.
-        const stored = valueOr(() => JSON.parse(text) as StoredJournal, undefined);
-        return stored?.trashRestore ?? stored;
+        return valueOr(() => unwrapJournal(JSON.parse(text) as Journal), undefined);
       } catch (error) {
         throw toStateFolderError(error, path);
       }
     },
     write(journal) {
-      const stored: StoredJournal = journal.removal ? { command: 'restore', apps: [], trashRestore: journal } : journal;
       try {
-        writeFileAtomicSync(path, JSON.stringify(stored), { flush: true });
+        writeFileAtomicSync(path, JSON.stringify(journal), { flush: true });
       } catch (error) {
         throw toStateFolderError(error, path);
       }
