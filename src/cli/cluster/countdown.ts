@@ -3,7 +3,7 @@ import { sleep } from '#support/async/retry';
 import type { CommandContext } from '../table/spec.ts';
 import { isInForeground } from '../terminal/foreground.ts';
 
-/** How long a user has to press Ctrl-C; the help of `down` states it. */
+/** How long a user has to press Ctrl-C. */
 const graceSeconds = 5;
 
 /** Whether a user watches the command in a terminal, and hasn't asked it to go ahead. */

@@ -38,12 +38,11 @@ export async function run(command: SnapshotContext): Promise<void> {
   return { list, save, restore, remove }[action](context, store);
 }
 
-function validateArguments({ arguments: { action = 'list', name }, options: { file, all } }: SnapshotContext): void {
+function validateArguments({ arguments: { action = 'list', name }, options: { file } }: SnapshotContext): void {
   const fail = (message: string, hint: string) => {
     throw new DevclusterError('usage', 'USAGE', message, { hint });
   };
   if (action === 'list' && name !== undefined) fail('`snapshot list` takes no name', 'Leave it out.');
-  if (all && action !== 'list') fail('--all is only for list', 'Leave it out.');
   if (file === undefined) {
     if (name === undefined && (action === 'restore' || action === 'remove'))
       fail(`Name the snapshot to ${action}`, adaptCommands('`devcluster snapshot list` shows them.'));

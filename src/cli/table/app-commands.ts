@@ -175,7 +175,6 @@ export const appCommands = [
     options: [
       { flags: '--file <file>', summary: 'use this file instead of a named snapshot' },
       { flags: '--force', summary: 'replace an existing snapshot or file' },
-      { flags: '--all', summary: 'has no effect, since `list` shows all snapshots' },
       timeoutOption,
       waitOption,
     ],
