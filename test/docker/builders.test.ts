@@ -163,14 +163,6 @@ for (const builder of builders)
         expect(samples.flatMap(listLeftOut).length).toBeGreaterThan(ignored.length * 0.7);
       });
 
-      it("uses an earlier release's image that may have been loaded if it can't be built, but doesn't push it", async () => {
-        shell(`docker build --label devcluster.deploy.source=${repository} --tag ${repository}:1 .`);
-        writeDockerfile('FROM scratch', 'COPY missing /');
-        await expect(build({}, { isPushed: true })).rejects.toMatchObject({ code: 'IMAGE_BUILD_FAILED' });
-        // The classic builder's parent proves that the image was built here.
-        expect(await build().catch(() => 'failed')).toBe(builder.isBuildKit ? 'present' : 'failed');
-      });
-
       it(builder.isBuildKit ? 'mounts secrets and an SSH key' : 'says that secrets need BuildKit', async () => {
         shell(`echo from-a-file >'../a,"b'; openssl genrsa -out ../key 2048`);
         const mounts = '--mount=type=secret,id=a --mount=type=secret,id=b --mount=type=ssh,id=git,required=true';

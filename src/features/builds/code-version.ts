@@ -136,9 +136,9 @@ export function selectComparedLabels(version: WorkloadFields): Record<string, st
 }
 
 /** Whether a changed field is a label that is no reason to replace tasks. {@link hasSameSource} compares the checkout's label. */
-export function isIncidental({ path, before, after }: { path: string; before?: unknown; after?: unknown }): boolean {
+export function isIncidental({ path, after }: { path: string; after?: unknown }): boolean {
   const { commit, image, ...incidental } = sourceLabels;
   if (path !== `labels.${image}`) return Object.values(incidental).some((name) => path === `labels.${name}`);
-  // An older release may not have set the label, or set only the hash of a pod's first image. `diff` builds no image.
-  return before === undefined || after === undefined || `${after}`.startsWith(`${before}`);
+  // `diff` builds no image, so its definition may lack the label.
+  return after === undefined;
 }

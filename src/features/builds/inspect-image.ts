@@ -8,7 +8,6 @@ import { queryDocker, runDocker } from './run-docker.ts';
 interface ImageDetails {
   Id: string;
   Parent?: string;
-  Comment?: string;
   Created: string;
   Architecture: string;
   RepoDigests: string[] | null;
@@ -76,13 +75,13 @@ export async function fetchEngineLabel(): Promise<string> {
 export async function findOrigin(name: string, signal: AbortSignal): Promise<'here' | 'elsewhere' | 'unknown'> {
   const { code, stdout } = await runDocker(['image', 'inspect', name], { signal });
   if (code !== 0) return 'here';
-  const [{ Parent, Comment, Config }] = JSON.parse(stdout) as [ImageDetails];
+  const [{ Parent, Config }] = JSON.parse(stdout) as [ImageDetails];
   const { [imageLabels.source]: source, [imageLabels.engine]: engine } = Config.Labels ?? {};
   if (source === undefined) return 'elsewhere';
   // The classic builder links an image to its previous step, and that link is neither saved nor pushed.
   if (Parent) return 'here';
-  // Earlier releases didn't label the engine.
-  if (engine === undefined) return /buildkit/.test(Comment ?? '') ? 'unknown' : 'elsewhere';
+  // Only the classic builder's images lack the label, and this one has lost its link.
+  if (engine === undefined) return 'elsewhere';
   const ownEngine = await fetchEngineLabel();
   if (engine === ownEngine) return 'here';
   // If `docker info` has failed, now or before the build, the labels differ even on the same engine.

@@ -67,14 +67,6 @@ export function isUnversioned(error: unknown, folder: string): boolean {
   );
 }
 
-/** Whether a folder is in a repository that has this commit. */
-export function hasCommit(folder: string, commit: string): Promise<boolean> {
-  return gitIn(folder)(['cat-file', '-e', `${commit}^{commit}`]).then(
-    () => true,
-    () => false,
-  );
-}
-
 /** Whether two folders have the same path in checkouts whose recent histories share a commit. */
 export async function isSameProject(folder: string, otherFolder: string): Promise<boolean> {
   const runInBoth = (...args: string[]) =>

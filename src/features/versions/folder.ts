@@ -1,11 +1,6 @@
-import { statSync } from 'node:fs';
-import { dirname } from 'node:path';
 import { sourceLabels } from '#protocols/marathon/source-labels';
-import { valueOr } from '#support/errors';
 import { fallBackTo } from '#support/ignored-errors';
-import { commitOf } from '../builds/code-version.ts';
-import { hasCommit, readGitInfo } from '../checkout/git.ts';
-import { listAbsolutePaths } from '../checkout/named-paths.ts';
+import { readGitInfo } from '../checkout/git.ts';
 import { labelFiles } from '../definitions/file-scope.ts';
 import { removeLiveFields } from '../definitions/live-fields.ts';
 import { labelledFolder, type SourceFolder, type StoredVersion } from './restore-plan.ts';
@@ -18,28 +13,11 @@ import { labelledFolder, type SourceFolder, type StoredVersion } from './restore
 export async function findSourceFolder(app: StoredVersion, other?: StoredVersion): Promise<SourceFolder | undefined> {
   // The mounts of a live version last only until the next deployment, so they don't make it an app that runs from a folder.
   const plain = removeLiveFields(app, { id: app.id });
-  const path =
-    labelledFolder(plain, other) ?? (await unlabelledFolder(plain, commitOf(app) ?? (other && commitOf(other))));
+  const path = labelledFolder(plain, other);
   if (path === undefined) return undefined;
   const definition = app.labels?.[sourceLabels.files]?.replace(/^\S+ /, '');
   const git = await readGitInfo(path).catch(fallBackTo(undefined));
   const files = definition ? await git?.readFiles?.() : undefined;
   const localApp = app.labels?.[sourceLabels.checkout] ? plain : undefined;
   return { path, git, labels: files && labelFiles(files, path, definition!, localApp) };
-}
-
-/**
- * Finds the folder of an app that an earlier release deployed without the folder label. It is the first folder in the
- * definition whose repository has the commit.
- */
-async function unlabelledFolder(app: StoredVersion, label: string | undefined): Promise<string | undefined> {
-  const [commit] = /^[0-9a-f]{40,}/.exec(label ?? '') ?? [];
-  if (commit === undefined) return undefined;
-  for (const folder of new Set(listAbsolutePaths({ ...app, id: '' }).map(nearestFolder)))
-    if (folder !== '/' && (await hasCommit(folder, commit))) return folder;
-  return undefined;
-}
-
-function nearestFolder(path: string): string {
-  return path === '/' || valueOr(() => statSync(path).isDirectory(), false) ? path : nearestFolder(dirname(path));
 }

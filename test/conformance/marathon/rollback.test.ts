@@ -81,33 +81,31 @@ async function project(id: string, url = mesos.marathon.url) {
 }
 
 describe.skipIf(skippedWithout('git', 'rollbacks of apps in a folder'))('an app that runs from a folder', () => {
-  test.each(['labelled', 'unlabelled'])(
-    'is not rolled back if only its files differ: %s folder',
+  test.each([
+    ['labelled', false],
+    ['unlabelled', true],
+  ])('is not rolled back if only its files differ: %s earlier version', async (kind, lacksFolder) => {
+    const id = `/${kind}`;
+    const { marathon, run, commit, deploy, rollback, follow, answers, label } = await project(id);
+    const good = await commit('good');
+    await deploy();
+    if (lacksFolder) {
+      // Early releases stored versions without this label, so the present version names the folder.
+      const { 'devcluster.folder': _, ...labels } = (await marathon.app(id)).labels;
+      await run({ title: '', apps: [id], change: () => marathon.patchApp(id, { labels }) });
+    }
+    await commit('bug');
+    await deploy();
+    const { version } = await marathon.app(id);
 
-    async (kind) => {
-      const id = `/${kind}`;
-      const { marathon, run, commit, deploy, rollback, follow, answers, label } = await project(id);
-      const deployAsReleased = async () => {
-        await deploy();
-        if (kind === 'labelled') return;
-        const { 'devcluster.folder': _, ...labels } = (await marathon.app(id)).labels;
-        await run({ title: '', apps: [id], change: () => marathon.patchApp(id, { labels }) });
-      };
-      const good = await commit('good');
-      await deployAsReleased();
-      await commit('bug');
-      await deployAsReleased();
-      const { version } = await marathon.app(id);
-
-      const error = await failureOf(rollback());
-      expect(error).toMatchObject({ kind: 'deployment', code: 'SOURCE_DIFFERS' });
-      expect((await marathon.app(id)).version).toBe(version);
-      follow(error.hint);
-      await rollback();
-      await answers('good');
-      expect(await label()).toBe(good);
-    },
-  );
+    const error = await failureOf(rollback());
+    expect(error).toMatchObject({ kind: 'deployment', code: 'SOURCE_DIFFERS' });
+    expect((await marathon.app(id)).version).toBe(version);
+    follow(error.hint);
+    await rollback();
+    await answers('good');
+    expect(await label()).toBe(good);
+  });
 
   test('gets its definition back with a warning, and the next deployment sees the other files', async () => {
     const { commit, deploy, rollback, follow, answers, label, warnings, events } = await project('/both');

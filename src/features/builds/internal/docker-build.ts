@@ -67,12 +67,13 @@ export async function runBuild(
 /** `docker build` is the classic builder, BuildKit or buildx, and only its help says which. */
 async function chooseBuilderFlags(name: string, flags: readonly string[]): Promise<string[]> {
   const help = await queryDocker(['build', '--help']);
-  if (help.includes('--secret')) {
+  // Without any help, the builder may be BuildKit, whose images only the label ties to this engine.
+  if (help === '' || help.includes('--secret')) {
     const engine = await fetchEngineLabel();
     // Without --load, a builder of buildx other than the default one keeps the image to itself.
     return [...(help.includes('--load') ? ['--load'] : []), `--label=${imageLabels.engine}=${engine}`];
   }
-  if (help !== '' && flags.some((flag) => /^--(secret|ssh)=/.test(flag)))
+  if (flags.some((flag) => /^--(secret|ssh)=/.test(flag)))
     throw new DevclusterError(
       'missing',
       'NO_BUILDKIT',

@@ -2,6 +2,7 @@
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { hashJson } from '../../../../src/features/builds/build-inputs.ts';
 import { type ImageSource, imageLabels } from '../../../../src/features/builds/image.ts';
 import { openImageRecord } from '../../../../src/features/builds/image-record.ts';
 import { fetchEngineLabel, findOrigin, hashImageContent } from '../../../../src/features/builds/inspect-image.ts';
@@ -85,7 +86,7 @@ it('uses an image that was loaded or pulled without building it', async () => {
 it('falls back to an image of unknown origin, but never pushes it', async () => {
   const { build, set } = await createBuilder();
   set('image', 'old');
-  set('details', describeImage(ownLabel, { Comment: 'buildkit.dockerfile.v0' }));
+  set('details', describeImage({ ...ownLabel, [imageLabels.engine]: hashJson('').slice(0, 12) }));
   set('offline');
   expect(await build()).toBe('present');
   await expect(build({ isPushed: true })).rejects.toMatchObject({ code: 'IMAGE_BUILD_FAILED' });
@@ -126,6 +127,12 @@ it.each([
   const { set } = await createBuilder();
   set('details', details.includes('OWN') ? details.replace('OWN', await fetchEngineLabel()) : details);
   expect(await findOrigin('web:1', signal)).toBe(origin);
+});
+
+it("labels an image with its engine if Docker doesn't say which builder it has", async () => {
+  const { build, readArguments } = await createBuilder();
+  await build();
+  expect(readArguments()).toContain(`--label=${imageLabels.engine}=${await fetchEngineLabel()}`);
 });
 
 it('relies on an earlier build with the same plain arguments', async () => {

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { noProgress, type Progress } from '#support/logging/progress';
 import type { Build } from '../../../../src/config/types.ts';
+import { hashJson } from '../../../../src/features/builds/build-inputs.ts';
 import {
   buildImages,
   createImageSet,
@@ -108,7 +109,9 @@ it('announces the build of an outdated image when it only names images', async (
 it("fails for a target instead of pushing an image of unknown origin that it can't build", async () => {
   const { build, shown, set } = await createProject();
   set('image', 'old');
-  set('details', '[{"Comment": "buildkit", "Config": {"Labels": {"devcluster.deploy.source": "web"}}}]');
+  // The image was built while `docker info` failed.
+  const Labels = { 'devcluster.deploy.source': 'web', 'devcluster.deploy.engine': hashJson('').slice(0, 12) };
+  set('details', JSON.stringify([{ Config: { Labels } }]));
   set('offline');
   await expect(build('missing', { isTarget: true })).rejects.toMatchObject({ code: 'IMAGE_BUILD_FAILED' });
   expect(shown).toEqual(['image web:1: failed']);

@@ -8,8 +8,8 @@ const pod = { id: '/web', containers: [container('app'), container('proxy')] };
 it.each([
   ['first second', 'none'],
   ['first older', 'update'],
-  // Release 0.4.0 only labelled the first image.
-  ['first', 'none'],
+  // The label doesn't prove that the second container runs this image.
+  ['first', 'update'],
 ])("compares each built image of a pod whose label is '%s'", (label, change) => {
   const spec = { ...pod, labels: { 'devcluster.image': label } };
   const built = new Map(
