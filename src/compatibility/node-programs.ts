@@ -1,4 +1,4 @@
-// The one rule for running nodes of earlier releases. Nodes from before 0.13.0 are incompatible: `up`, `start` and
+// The one rule for running nodes of earlier releases. Nodes from before 0.14.0 are incompatible: `up`, `start` and
 // `restart` stop all nodes and start them again, and until then only the commands that show, stop or remove the cluster
 // work. Later nodes work together with this build, and restart one at a time. A plan without sidecars needs `up`, since
 // `start` and `restart` keep the stored plan.
@@ -25,7 +25,7 @@ interface StoredPlan {
   }[];
 }
 
-const oldestCompatibleMinor = 13;
+const oldestCompatibleMinor = 14;
 
 /**
  * @param build undefined for nodes of the first two releases, which don't report it

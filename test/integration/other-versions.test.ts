@@ -18,7 +18,7 @@ async function olderDevcluster(workspace: Workspace): Promise<(...args: string[]
     await cp(join(packageFolder, part), join(folder, part), { recursive: true });
   const stamp = join(folder, 'dist/build.json');
   const build = JSON.parse(await readFile(stamp, 'utf8')) as Build;
-  await writeFile(stamp, JSON.stringify({ ...build, version: '0.13.0', time: build.time - 1, nodes: 'others' }));
+  await writeFile(stamp, JSON.stringify({ ...build, version: '0.14.0', time: build.time - 1, nodes: 'others' }));
   return async (...args) => {
     const options = { cwd: workspace.folder, env: workspace.environment };
     return (await promisify(execFile)(process.execPath, [join(folder, 'bin/devcluster.js'), ...args], options)).stdout;
@@ -41,7 +41,7 @@ it('an update renews the nodes while their tasks keep running, and the older ver
     (await workspace.run('status', '--json').json<{ nodes: { warning?: string }[] }>()).nodes.map(
       ({ warning }) => warning ?? '',
     );
-  for (const warning of await warnings()) expect(warning).toContain('it runs devcluster 0.13.0');
+  for (const warning of await warnings()) expect(warning).toContain('it runs devcluster 0.14.0');
 
   expect((await workspace.spawn('up')).stdout).toContain('is ready (changed)');
   expect(await warnings()).toEqual(['', '', '']);

@@ -76,8 +76,8 @@ async function open(clone, runtime, { left, opened, variables }, commit) {
     if (left.length > 0) await old(left);
     await current(opened);
     await check(current);
-    // Tasks outlive their nodes' replacement; nodes from before 0.13.0 stop with their tasks.
-    const isRolling = released.indexOf(commit) >= released.indexOf('a6804d3');
+    // Tasks outlive their nodes' replacement; nodes from before 0.14.0 stop with their tasks.
+    const isRolling = released.indexOf(commit) >= released.indexOf('04177ef');
     const kept = runtime === 'process' && left.length === 0 && isRolling;
     const after = kept ? await tasksOf(marathon) : before;
     if (after.join() !== before.join())

@@ -383,7 +383,7 @@ describe('up', () => {
     runtime.others.set('node-3', { age: 'incompatible' });
     await command();
     expect(runtime.others.size).toBe(0);
-    expect(notes).toContain("The nodes of 'test' are from before 0.13.0, so all of them restart, with their apps");
+    expect(notes).toContain("The nodes of 'test' are from before 0.14.0, so all of them restart, with their apps");
   });
 
   it('leaves an unknown node paused when another one is started', async () => {

@@ -8,13 +8,13 @@ import {
   runsIncompatibleNode,
 } from '../../../src/compatibility/node-programs.ts';
 
-const ownBuild = { version: '0.14.0', time: 2, nodes: 'own' };
+const ownBuild = { version: '0.15.0', time: 2, nodes: 'own' };
 
 it.each([
   ['0.9.0', 1, 'incompatible'],
-  ['0.12.0', 1, 'incompatible'],
-  ['0.12.1', 3, 'incompatible'],
-  ['0.13.0', 1, 'older'],
+  ['0.13.0', 1, 'incompatible'],
+  ['0.13.1', 3, 'incompatible'],
+  ['0.14.0', 1, 'older'],
   ['1.0.0', 3, 'newer'],
 ])('a node of %s with the time %i is %s', (version, time, age) => {
   expect(compareProgram({ version, time, nodes: 'other' }, ownBuild)?.age).toBe(age);

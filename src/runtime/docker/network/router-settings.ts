@@ -62,7 +62,10 @@ function copySettingsFile(docker: Docker, name: string): Promise<RouterSettings 
   return retry(fetchFile, { ...confirmation, retryable: isTorn });
 }
 
-/** Returns the settings with which the container was created, or undefined if it is missing. */
+/**
+ * Returns the settings with which the container was created, or undefined if it is missing. A router that has never
+ * reported any starts with these, even if an interrupted `up` hasn't stored them in the record.
+ */
 export async function fetchFirstSettings(docker: Docker, name: string): Promise<RouterSettings | undefined> {
   const container = await ignoreStatuses(docker.getContainer(name).inspect(), 404);
   const variable = container?.Config.Env?.find((each) => each.startsWith(`${unitVariable}=`));

@@ -275,15 +275,15 @@ describe("the router's container", () => {
     expect(events.filter((event) => event.includes('mesos-agent'))).toEqual([]);
   });
 
-  /** Creates an engine with a router that has the list `[db]`. One of 0.13.0 has another hash, and no files. */
-  async function createEngineWithRouter(status: string, version: 'current' | '0.13.0') {
+  /** Creates an engine with a router that has the list `[db]`. Only a current one has files, and one of 0.13.0 has another hash. */
+  async function createEngineWithRouter(status: string, version: 'current' | 'unreported' | '0.13.0') {
     const engine = createContainerEngine({});
     await ensureRouter(engine.state, plan);
     const container = Object.assign(engine.containers.get(router)!, { Status: status });
     if (version === 'current') {
       container.settings = selectRouterSettings(plan.router!);
       container.printed = JSON.stringify({ settings: container.settings });
-    } else Object.assign(container.Labels, { [labels.configHash]: 'other' });
+    } else if (version === '0.13.0') Object.assign(container.Labels, { [labels.configHash]: 'other' });
     engine.events.length = 0;
     return engine;
   }
@@ -319,6 +319,11 @@ describe("the router's container", () => {
     const { state, events, docker } = await createEngineWithRouter(status, version);
     await ensureRouter(state, otherPlan);
     expect(events).toEqual(expected);
+    expect(await fetchListInForce(docker, otherPlan.router!)).toEqual(['db']);
+  });
+
+  it('reports the list that it was created with until it has written any', async () => {
+    const { docker } = await createEngineWithRouter('exited', 'unreported');
     expect(await fetchListInForce(docker, otherPlan.router!)).toEqual(['db']);
   });
 
