@@ -6,6 +6,7 @@ import { DevclusterError } from '#support/errors';
 import { findNearestExisting, hasAccess } from '#support/files/file-io';
 import { homeFolder } from '#support/processes/user';
 import type { Variables } from '#support/processes/variables';
+import { undoFolderName } from '../compatibility/undo-snapshots.ts';
 import { checkClusterName } from '../config/names.ts';
 
 /** The folders with clusters' files; everything in them is 0700 and owned by the user. */
@@ -17,7 +18,7 @@ export interface StatePaths {
   cluster(cluster: string): ClusterPaths;
   /** A cluster's snapshots. They are in a dot-folder, which no release takes for a cluster, and outlive `down`. */
   snapshotsDir(cluster: string): string;
-  /** Where releases up to 0.13.0 saved the snapshots named `undo-…`. */
+  /** A cluster's snapshots in the folder of earlier releases. */
   undoSnapshotsDir(cluster: string): string;
   /** The parents of those two folders. */
   readonly snapshotRoots: readonly string[];
@@ -63,7 +64,7 @@ const longestSocketPath = 100;
  */
 export function statePaths(env: Variables = process.env): StatePaths {
   const root = join(absolute(env.XDG_STATE_HOME) ?? chooseStateHome(homeFolder(env)), 'devcluster');
-  const [snapshots, undoSnapshots] = [join(root, '.snapshots'), join(root, '.undo')];
+  const [snapshots, undoSnapshots] = [join(root, '.snapshots'), join(root, undoFolderName)];
   return {
     root,
     locksDir: locksIn(root),

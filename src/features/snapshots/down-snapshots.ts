@@ -1,5 +1,6 @@
 // The snapshots that `down` has saved. Each may be the only copy of some data, so only the user removes one.
 
+import { undoSnapshotPrefix } from '../../compatibility/undo-snapshots.ts';
 import type { Manifest } from './internal/manifest.ts';
 import { readManifests, type StoredManifest } from './list.ts';
 import type { SnapshotStore } from './store.ts';
@@ -8,8 +9,8 @@ export const finalSnapshotPrefix = 'down-';
 /** A snapshot of one removal in the trash has the name of its run, this text, and the removal's id. */
 export const trashInfix = '-trash-';
 
-/** Releases up to 0.13.0 named some `undo-…`. The rest of the name is checked against the manifest. */
-const datedName = /^(?:down|undo)-\d{4}-\d\d-\d\d-\d{6}(.*)$/;
+/** The rest of the name is checked against the manifest. */
+const datedName = new RegExp(String.raw`^(?:${finalSnapshotPrefix}|${undoSnapshotPrefix})\d{4}-\d\d-\d\d-\d{6}(.*)$`);
 const counterAndRemoval = new RegExp(`^(-\\d+)?(${trashInfix}[0-9a-f]+)?$`);
 
 /** Whether `down` has both saved and named the snapshot. A file that was renamed or copied is the user's own. */

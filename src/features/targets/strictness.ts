@@ -4,15 +4,16 @@ import { isKnownVersion } from '#protocols/marathon/known-version';
 import { isRefusal } from '#protocols/operations/refusal';
 import type { MarathonClient } from '../../clients/marathon.ts';
 import type { ClusterRecord } from '../../cluster/state/record.ts';
+import { readStrictMode } from '../../compatibility/strict-mode.ts';
 import { settings } from '../../config/settings.ts';
 
 /**
- * A strict cluster stays so until the next `up`, since its Marathon does. The record of an earlier release may lack the
- * setting. The default then applies to the commands, although that cluster's Marathon is still lenient.
+ * A strict cluster stays so until the next `up`, since its Marathon does.
  * @param chosen is the value of `--strict` or of the command's file, if there is one
  */
 export function isClusterStrict({ config }: Pick<ClusterRecord, 'config'>, chosen?: boolean): boolean {
-  return config.strict === true || (chosen ?? config.strict ?? settings.strict.default);
+  const { isMarathonStrict, areCommandsStrict } = readStrictMode(config.strict, settings.strict.default);
+  return isMarathonStrict || (chosen ?? areCommandsStrict);
 }
 
 /** The rules are facts only about Marathon 1.11, so another or an unknown version is strict only by the user's choice. */
