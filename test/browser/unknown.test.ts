@@ -6,9 +6,10 @@ import { join } from 'node:path';
 import type { Browser, BrowserContext, Locator, Page, Route } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { ConsoleCluster } from '#protocols/devcluster/console';
-import { activityPath } from '#protocols/marathon/activity';
+import { type ActivityEntry, activityPath } from '#protocols/marathon/activity';
 import { httpCall } from '#support/http/client';
 import { createWorkspace, type Workspace } from '../integration/workspace.ts';
+import { until } from '../support/eventually.ts';
 import { barriers, newContext, noBrowser, startBrowser, streamOf } from './browser.ts';
 
 describe.skipIf(noBrowser)('the console with missing facts', () => {
@@ -52,6 +53,19 @@ describe.skipIf(noBrowser)('the console with missing facts', () => {
     });
     await page.route(pattern, (route) => released.then(() => route.continue()).catch(() => {}));
     return release;
+  }
+
+  /** Waits for the task after an app's second crash. Returns when it started, and the time between the crashes. */
+  async function waitForRestart(id: string): Promise<{ gapMs: number; restartedAt: number }> {
+    const fetchJson = async (path: string) => JSON.parse(String((await httpCall(`${url}/api/marathon${path}`)).body));
+    const findLoop = async () =>
+      ((await fetchJson(activityPath)).entries as ActivityEntry[])
+        .filter((entry) => entry.type === 'crash')
+        .find(({ app, count }) => app === id && count === 2);
+    const { at, firstAt } = (await until(findLoop, Boolean))!;
+    const fetchStart = async () => Date.parse((await fetchJson(`/v2/apps${id}`)).app.tasks[0]?.startedAt);
+    const restartedAt = await until(fetchStart, (startedAt) => startedAt >= Date.parse(at));
+    return { gapMs: Date.parse(at) - Date.parse(firstAt), restartedAt };
   }
 
   const findState = (page: Page, name: string, state: string): Locator =>
@@ -132,22 +146,18 @@ describe.skipIf(noBrowser)('the console with missing facts', () => {
     expect(await streamOf(page).textContent()).toContain('ready to serve');
   });
 
-  it('shows an app that keeps crashing as degraded while Mesos has no facts about its tasks', async () => {
+  it('shows an app that keeps crashing as degraded until it outlasts its crashes, without facts from Mesos', async () => {
     const trigger = join(workspace.folder, 'crash');
     const crashOnce = async () => {
       writeFileSync(trigger, '');
       await expect.poll(() => existsSync(trigger)).toBe(false);
     };
     const page = await openPage();
-    // A busy server returns incomplete facts, for which the page rightly shows every app as checking. A task has
-    // recovered once it outlasts the time between the crashes, so the first crash is moved far back.
-    const adjustFacts = async (route: Route) => {
-      const moveFirstCrash = (key: string, value: unknown) => (key === 'firstAt' ? '2020-01-01T00:00:00.000Z' : value);
-      const facts = JSON.parse(await (await route.fetch()).text(), moveFirstCrash);
-      await route.fulfill({ json: { ...facts, isIncomplete: false } });
-    };
+    // A busy server returns incomplete facts, for which the page rightly shows every app as checking.
+    const markFactsComplete = async (route: Route) =>
+      route.fulfill({ json: { ...(await (await route.fetch()).json()), isIncomplete: false } });
     // Reloading or closing the page cancels a pending request.
-    await page.route(/incident-facts/, (route) => adjustFacts(route).catch(() => {}));
+    await page.route(/incident-facts/, (route) => markFactsComplete(route).catch(() => {}));
     await page.goto(`${url}/#/apps`);
     await findState(page, 'sound', 'running').waitFor();
     await page.evaluate(`new MutationObserver(() => {
@@ -159,12 +169,17 @@ describe.skipIf(noBrowser)('the console with missing facts', () => {
     await page.route(/mesos\/tasks/, (route) => route.fulfill({ json: { tasks: [] } }));
     await crashOnce();
     await crashOnce();
+    // The crashes keep their real times. The page's clock stands still, so that a slow machine misses no state.
+    const { gapMs, restartedAt } = await waitForRestart('/fragile');
+    await page.clock.setFixedTime(restartedAt + gapMs + 1000);
     await findState(page, 'fragile', 'degraded').waitFor();
     await page.getByRole('row', { name: /fragile.* 1 of 1/ }).waitFor();
     await page.waitForResponse(/incident-facts/);
     await page.waitForResponse(/incident-facts/);
     expect(await findState(page, 'fragile', 'degraded').count()).toBe(1);
     expect(await page.evaluate('hasFlickered')).toBe(false);
+    await page.clock.setFixedTime(restartedAt + 2 * gapMs + 1000);
+    await findState(page, 'fragile', 'running').waitFor();
 
     const release = await holdRequests(page, /mesos\/tasks/);
     await page.reload();

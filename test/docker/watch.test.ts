@@ -18,7 +18,6 @@ const serverScript = (word: string) => httpServer(8080, `${word}$ENV{SUFFIX}`).r
 /** The command stands for a compiler: it rejects a broken source, and writes into a folder that git ignores. */
 const config = (suffix: string) => `
 apps: [marathon.json]
-strict: false
 build:
   - app: /web
     context: out
@@ -95,7 +94,6 @@ describe.skipIf(none)('deploy --watch in Docker', () => {
   it('follows the sources, the Dockerfile and the settings of `build`, but not its output', async ({
     onTestFinished,
   }) => {
-    await workspace.spawn('up', '--json').json();
     write('marathon.json', JSON.stringify(app));
     write('devcluster.yml', config('-a'));
     write('docker/Dockerfile', dockerfile);

@@ -44,15 +44,24 @@ test.each([
   expect([code, await readWord()], stderr).toEqual([0, 'good']);
 });
 
-test.each(['deploy', 'update'])(
-  '`rollback` returns to a version that had become healthy after its failure, when `%s` replaced it',
-  async (command) => {
-    const id = `/slow-${command}`;
+test.each([
+  ['crash', 'deploy'],
+  ['crash', 'update'],
+  ['timeout', 'deploy'],
+  ['timeout', 'update'],
+])(
+  '`rollback` returns to a version that had become healthy after its %s, when `%s` replaced it',
+  async (failure, command) => {
+    const id = `/slow-${failure}-${command}`;
     const { folder, marathon, run, deploy, readWord } = await openApp(id);
     const check = { protocol: 'COMMAND', command: { value: `test -e '${folder}/up'` } };
-    const cmd = `${check.command.value} && exec sleep 1000`;
     const healthChecks = [{ ...check, intervalSeconds: 1, delaySeconds: 0 }];
-    expect([await deploy('good'), await deploy('slow', { cmd, healthChecks })]).toEqual([0, 7]);
+    const deploySlowly = () =>
+      failure === 'crash'
+        ? deploy('slow', { cmd: `${check.command.value} && exec sleep 1000`, healthChecks })
+        : deploy('slow', { healthChecks }, '--timeout', timeoutUnderTest('3'));
+    expect([await deploy('good'), await deploySlowly()]).toEqual([0, 7]);
+    expect((await run('history', id)).stdout).toContain('failed: ');
     await writeFile(join(folder, 'up'), '');
     await expect.poll(marathon.deployments).toEqual([]);
     await (command === 'deploy' ? deploy('new') : run('update', id, '--set', 'env.WORD=new'));
