@@ -1,3 +1,3 @@
 import type { PageOptions } from '../manual/page.ts';
 
-export const options: PageOptions = {};
+export const options: PageOptions = { repeated: ['logs cart'] };
