@@ -169,8 +169,7 @@ describe('where a task listens', () => {
   });
 
   it('reads as in the manual', async () => {
-    const app = createApp({ ...onHost, ...failingCheck('connection refused') });
-    const diagnosis = await formatDiagnosisOf(app, { network: 'machine', ...listenOn('0.0.0.0:3000') });
+    const diagnosis = await formatDiagnosisOf(createApp(failingCheck('connection refused')), listenOn('0.0.0.0:3000'));
     expect(`/web: ${diagnosis}\n`).toBe(block('wrongPortReason'));
   });
 
