@@ -275,7 +275,8 @@ export const errorCodes = {
     SNAPSHOT_DAMAGED: "The file isn't a snapshot, is incomplete or damaged, or would write outside of a volume.",
     SNAPSHOT_TOO_NEW: 'The snapshot has the format of a newer devcluster.',
     SNAPSHOT_INCOMPATIBLE: "A catalog entry can't use the snapshot's data, for example with its present version.",
-    DATA_NOT_SAVED: "`down` couldn't save all data, so it has kept it for the next `up`. `down --yes` deletes it.",
+    DATA_NOT_SAVED:
+      "`down` couldn't save all data, so it has kept it for the next `up`. `down --yes` deletes it. A save fails if the disk is full, if the cluster's record is lost, or if data is unreadable, on a `path` or `mount` disk, on a node that has left, in an upstream agent's own `work_dir`, or another framework's.",
     NOTHING_TO_SAVE: 'No app has a persistent volume that a snapshot can cover.',
     NOTHING_TO_RESTORE: "None of the snapshot's apps is deployed.",
     VOLUMES_NOT_COVERED: "Some persistent volumes can't be copied, such as those on `path` and `mount` disks.",
