@@ -1,3 +1,3 @@
 import type { PageOptions } from '../manual/page.ts';
 
-export const options: PageOptions = { repeated: ['logs /pair'] };
+export const options: PageOptions = { repeated: ['logs pair', 'logs billing'] };
