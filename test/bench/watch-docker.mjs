@@ -92,7 +92,8 @@ async function measureNoChange({ bin, env, folder }, baseImage) {
   write('.gitignore', 'node_modules\n');
   await commitAll(cwd);
   const seconds = [];
-  for (let i = 0; i <= runs; i++) seconds.push((await run(process.execPath, [bin, 'deploy'], { env, cwd })).seconds);
+  for (let i = 0; i <= runs; i++)
+    seconds.push((await run(process.execPath, [bin, 'deploy', '-c', env.DEVCLUSTER_NAME], { env, cwd })).seconds);
   return seconds.slice(1);
 }
 

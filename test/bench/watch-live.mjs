@@ -70,8 +70,8 @@ async function measure(cluster) {
 }
 
 async function measureDevcluster({ env }, cwd, save) {
-  const devcluster = (...args) => run(process.execPath, [bin, ...args], { env, cwd });
-  const watch = spawn(process.execPath, [bin, 'deploy', '--watch', '--json'], {
+  const devcluster = (...args) => run(process.execPath, [bin, ...args, '-c', env.DEVCLUSTER_NAME], { env, cwd });
+  const watch = spawn(process.execPath, [bin, 'deploy', '--watch', '--json', '-c', env.DEVCLUSTER_NAME], {
     env,
     cwd,
     stdio: ['ignore', 'pipe', 'ignore'],
