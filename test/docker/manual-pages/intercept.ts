@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { expect } from 'vitest';
 import type { PageOptions } from '../manual/page.ts';
-import type { Project } from '../manual/project.ts';
+import type { ProjectFolder } from '../manual/project.ts';
 
 /** The fields of launch.json that VS Code uses to start a program, or to attach to one. */
 type Configuration = Record<
@@ -13,7 +13,11 @@ type Configuration = Record<
 >;
 
 /** Reads a configuration of the page's launch.json, and fills in its variables as VS Code does. */
-function readConfiguration({ folder, cluster, environment }: Project, request: string, input = ''): Configuration {
+function readConfiguration(
+  { folder, cluster, environment }: ProjectFolder,
+  request: string,
+  input = '',
+): Configuration {
   const text = readFileSync(join(folder, '.vscode/launch.json'), 'utf8');
   const filled = text
     .replaceAll(/\$\{workspaceFolder\}/g, folder)
@@ -24,7 +28,7 @@ function readConfiguration({ folder, cluster, environment }: Project, request: s
 }
 
 /** Starts the program, and checks that it serves the app's URL from the cluster's database. */
-async function launchProgram(project: Project): Promise<void> {
+async function launchProgram(project: ProjectFolder): Promise<void> {
   const { program, envFile } = readConfiguration(project, 'launch');
   const { balancerUrl } = JSON.parse(project.runShell('devcluster open web --json'));
   const child = spawn(process.execPath, [`--env-file=${envFile}`, program], { stdio: 'inherit' });
@@ -38,7 +42,7 @@ async function launchProgram(project: Project): Promise<void> {
 }
 
 /** Attaches to the task, and checks that a breakpoint in the project's file finds its place in the task's code. */
-async function attachToTask(project: Project): Promise<void> {
+async function attachToTask(project: ProjectFolder): Promise<void> {
   const [, secondPort] = /:\d+,\s*(\d+)/.exec(project.runShell('devcluster apps --tasks').split(/^\/web/m)[1]!)!;
   const { address, port, localRoot, remoteRoot } = readConfiguration(project, 'attach', secondPort);
   const response = await fetch(`http://${address}:${port}/json/list`);

@@ -96,8 +96,9 @@ function proposePortEdit(situation: PortSituation, expected: ExpectedPort, socke
   const index = situation.task?.ports.findIndex((each) => each.number === socket.port) ?? -1;
   if (index >= 0 && isReachable(socket, situation))
     return `Point the check at ${socket.port}, the port with the index ${index}, or make the program listen on ${source.startsWith('$') ? source : number} too.`;
+  const forProduction = address === '$HOST' ? ' In production, a check of Mesos also needs it at 127.0.0.1.' : '';
   if (source.startsWith('$'))
-    return `Make the program listen on ${address}:${source}, which Marathon assigns to each task.`;
+    return `Make the program listen on ${address}:${source}, which Marathon assigns to each task.${forProduction}`;
   if (socket.port === hostPort)
     return `Make the program listen on ${address}:${number}, or set ${source} to 0. $PORT and $PORT0 are the node's ports.`;
   if (!isReachable(socket, situation))

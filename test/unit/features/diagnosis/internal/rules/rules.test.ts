@@ -157,7 +157,7 @@ describe('where a task listens', () => {
     const app = createApp({ ...onHost, tasks: [{ ...failingCheck().tasks[0], host: '127.5.0.1' }] });
     const explainAt = (address: string) => formatDiagnosisOf(app, { network: 'machine', ...listenOn(address) });
     expect(await explainAt('0.0.0.0:3000')).toContain(
-      'but $PORT0 is 31000.\n  It failed its health check after its grace period of 30 s.\n  Fix: Make the program listen on $HOST:$PORT0',
+      'but $PORT0 is 31000.\n  It failed its health check after its grace period of 30 s.\n  Fix: Make the program listen on $HOST:$PORT0, which Marathon assigns to each task. In production, a check of Mesos also needs it at 127.0.0.1.',
     );
     expect(await explainAt('127.0.0.1:31000')).toContain('but is called at $HOST, which is 127.5.0.1');
     expect(await explainAt('127.5.0.1:31000')).not.toContain('It listens');
