@@ -125,6 +125,12 @@ it.for(['target use', 'DEVCLUSTER_TARGET'])(
   },
 );
 
+it("asks the named target for a bare word's logs, instead of reading a local node's", async ({ workspace }) => {
+  const { shell, requests } = await addRecordingTarget(workspace);
+  const { stderr } = await runLine(shell, 'logs node-1 --target shared');
+  expect(requests, stderr).not.toEqual([]);
+});
+
 it('keeps a script under `run` on its cluster, until the script itself chooses a target', async ({ workspace }) => {
   const { shell } = await addRecordingTarget(workspace);
   await shell.run('target', 'use', 'shared', '--json').json();

@@ -31,10 +31,13 @@ export async function run(context: Context<'logs'>): Promise<void> {
   const parts = [...new Set(context.arguments.parts)];
   const tasks = context.options.finished ? 'all' : 'latest';
   const part = parts.length > 1 ? undefined : partOf(parts[0]);
+  // A target's servers have no logs here, so a bare word can only be an app.
+  const isOfTarget = part !== undefined && (context.options.target ?? 'local') !== 'local';
   const selection: TaskSelection | undefined =
     parts.length > 1
       ? { apps: toAppIds('logs', parts, ownCluster?.plan), tasks }
-      : parseTaskSelection(part, normalizeId, tasks);
+      : (parseTaskSelection(part, normalizeId, tasks) ??
+        (isOfTarget ? { apps: [normalizeId(part)], tasks } : undefined));
   if (selection) {
     const destination = await openDestination(context);
     const ended = new AbortController();
