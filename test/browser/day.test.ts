@@ -210,7 +210,7 @@ describe.skipIf(noBrowser)('a day with the console', () => {
         await page.getByRole('region', { name: 'What happened' }).getByText(`${name} has failed`).waitFor();
         await page.getByRole('listitem', { name: name! }).getByText('failed').waitFor();
         await page.getByRole('link', { name: 'Apps' }).click();
-        await page.getByRole('row', { name: /checkout .* running 3 of 3/ }).waitFor();
+        await page.getByRole('row', { name: /checkout .*running 3 of 3/ }).waitFor();
       },
     );
 

@@ -90,7 +90,7 @@ describe.skipIf(noBrowser)('the console at a glance', () => {
     // With port 0, the program gets any free port, and so not the one that is checked.
     expect(await deploy('search', { env: { LISTEN: '0' } }, '--no-wait')).toBe(0);
     const page = await visit('#/apps');
-    await page.getByRole('row', { name: /search .* starting 0 of 1 It listens on \S+, but \$PORT0 is \d+/ }).waitFor();
+    await page.getByRole('row', { name: /search .*starting 0 of 1 It listens on \S+, but \$PORT0 is \d+/ }).waitFor();
     await page
       .getByRole('listitem')
       .filter({ hasText: '/search' })

@@ -579,7 +579,7 @@ describe.skipIf(noBrowser)('the console', () => {
     await deploy({ id: '/while-hidden', ...sleeper });
     await setVisibility(tabs[0]!, 'visible');
     await tabs[0]!.getByRole('link', { name: 'Apps' }).click();
-    await tabs[0]!.getByRole('row', { name: /while-hidden .* running/ }).waitFor();
+    await tabs[0]!.getByRole('row', { name: /while-hidden .*running/ }).waitFor();
   });
 
   it('dismisses an error notice when the user leaves the page', async () => {
@@ -596,7 +596,7 @@ describe.skipIf(noBrowser)('the console', () => {
     await deploy({ id: '/filtered', ...sleeper, labels: { team: 'web' } });
     await deploy({ id: '/other', ...sleeper });
     const page = await visit('#/apps?state=running&search=team%3Dweb');
-    await page.getByRole('row', { name: /filtered .* running/ }).waitFor();
+    await page.getByRole('row', { name: /filtered .*running/ }).waitFor();
     expect(await page.getByRole('table', { name: '1 app' }).count()).toBe(1);
     await page.getByRole('button', { name: /^running\s*1$/ }).waitFor();
     await page.getByRole('searchbox').fill('filtered');

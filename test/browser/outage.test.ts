@@ -34,14 +34,14 @@ it.skipIf(noBrowser)(
     // The second instance gets no node, so the app keeps its problem when the page loses the cluster.
     await createApp({ ...sleeper, id: '/half', instances: 2 }, 'node-1', [['hostname', 'UNIQUE']]);
     await list.goto(`${url}/#/apps?search=unchecked`);
-    await list.getByRole('row', { name: new RegExp(`unchecked .* running 1 of 1 .* ${node}`) }).waitFor();
+    await list.getByRole('row', { name: new RegExp(`unchecked .*running 1 of 1 .* ${node}`) }).waitFor();
     await list.getByText('running on 3 nodes').waitFor();
 
     // The list has to show the loss before Marathon reports it.
     await list.route(/\/marathon\//, (route) => route.abort());
     await expectTextToAppear(page, 'to be rescheduled', () => workspace.run('node', 'kill', node, '--json').json());
     await list
-      .getByRole('row', { name: new RegExp(`unchecked .* checking \\? of 1 .* rescheduled: ${node} is unreachable`) })
+      .getByRole('row', { name: new RegExp(`unchecked .*checking \\? of 1 .* rescheduled: ${node} is unreachable`) })
       .waitFor();
     await list.getByText('running on 2 of 3 nodes').waitFor();
     await list.getByRole('region', { name: 'Outage' }).getByText(`1 of 3 nodes is down: ${node}`).waitFor();
