@@ -30,6 +30,7 @@ import {
   ephemeralPorts,
   findTestedLocalPorts,
   type LocalPorts,
+  listDroppedClaims,
   localClaims,
   withLocalPorts,
 } from './task-ports.ts';
@@ -124,7 +125,8 @@ async function findAndClaim(
   const keepsItsPorts = (name: string) => (stored?.nodes ?? request.keptTaskPorts)?.some((node) => node.name === name);
   for (const [i, { name }] of request.nodes.entries())
     if (keepsItsPorts(name) && !(await options.isRunning(name))) assertLocalPortsUnclaimed(name, localPorts[i]!, taken);
-  const claimed = [...addresses.claim, ...localPorts.flatMap(localClaims)];
+  const droppedNodes = stored?.nodes.filter(({ name }) => !request.nodes.some((node) => node.name === name)) ?? [];
+  const claimed = [...addresses.claim, ...localPorts.flatMap(localClaims), ...listDroppedClaims(droppedNodes, taken)];
   const warnings = [...addresses.warnings];
   if (!(await writeClaims(claimsDir, paths.folder, claimed)))
     warnings.unshift(

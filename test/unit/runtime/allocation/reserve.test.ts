@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { components } from '#protocols/devcluster/components';
 import { overlaps } from '../../../../src/runtime/allocation/candidates.ts';
-import { writeClaims } from '../../../../src/runtime/allocation/claims.ts';
+import { claimedPorts, readClaims, writeClaims } from '../../../../src/runtime/allocation/claims.ts';
 import {
   type ReserveOptions,
   releaseAllocation,
@@ -359,6 +359,29 @@ describe('an existing cluster whose task ports another one has claimed', () => {
       code: 'TASK_PORTS_IN_USE',
       message: `Task ports ${begin}-${end} of node-2 now belong to the cluster 'rival'`,
     });
+  });
+});
+
+describe('a node that has been dropped from a cluster', () => {
+  const request = allocationRequest('shrunk');
+  const shrunk = { ...request, nodes: request.nodes.slice(0, 1) };
+  const listClaimedPorts = (except: string) => claimedPorts(readClaims(join(folder, 'claims'), except));
+
+  it('keeps the claim on its task ports, which its data needs when it returns', async () => {
+    const allocation = await reserve(request);
+    const before = listClaimedPorts('another');
+    await reserve(shrunk, allocation);
+    expect(new Set(listClaimedPorts('another'))).toEqual(new Set(before));
+  });
+
+  it("doesn't claim task ports that another cluster has taken since", async () => {
+    const allocation = await reserve(request);
+    const { taskPorts: taken } = allocation.nodes[1]!;
+    const rival = join(folder, 'rival');
+    mkdirSync(rival);
+    await writeClaims(join(folder, 'claims'), rival, [taken]);
+    await reserve(shrunk, allocation);
+    expect(listClaimedPorts(rival).filter((range) => overlaps(range, taken))).toEqual([]);
   });
 });
 
