@@ -226,10 +226,10 @@ describe.skipIf(none)('real agents on one engine', () => {
       const echo =
         'const s = require("dgram").createSocket("udp4"); s.on("message", (m, r) => s.send(m + "!", r.port, r.address)).bind(8080)';
       await run('udp', { net: 'bridge', words: [...dns(), '-p', `${port}:8080/udp`], program: echo });
-      // The task may not be listening yet, and datagrams get lost.
+      // The task may not be listening yet. Each attempt has a new socket, since the kernel keeps a flow's first route.
       const ask = (address: string) =>
-        `const s = require("dgram").createSocket("udp4"); s.on("message", (m) => { console.log(String(m)); process.exit() });` +
-        `setInterval(() => s.send("hello", ${port}, "${address}"), 100)`;
+        `setInterval(() => require("dgram").createSocket("udp4", (m) => { console.log(String(m)); process.exit() })` +
+        `.send("hello", ${port}, "${address}"), 100)`;
       for (const node of [1, 2]) expect(await inAgent(node, ['node', '-e', ask(addresses[0]!)])).toBe('hello!\n');
     });
 
