@@ -134,6 +134,7 @@ export function parseTranscript(transcript: string): { command: string; shown: s
 /** The parts of a line that differ between runs, and their replacements. */
 const varyingParts: readonly (readonly [RegExp, string])[] = [
   [/\s+/g, ' '],
+  [/\b127\.0\.0\.1:\d+/g, 'LOCALHOST'],
   [/\b127(\.\d+){3}:\d+/g, 'ADDRESS'],
   [/[\w-]+\.localhost:\d+/g, 'CLUSTER.localhost'],
   [/led by node-\d/, 'led by NODE'],
