@@ -137,7 +137,11 @@ function describeIssue(
   switch (issue.code) {
     case 'unrecognized_keys': {
       const keys = keysAt(checked.schema, path);
+      const accepted = Object.keys(value as object).filter((key) => keys.includes(key) && !issue.keys.includes(key));
       return issue.keys.slice(0, maxValidationErrors).map((key) => {
+        // A known key belongs to another alternative of a union.
+        if (keys.includes(key) && accepted.length > 0)
+          return { path: [...path, key], key: true, message: `doesn't go with ${accepted.join(' and ')}` };
         const suggestion = findClosestWord(key, keys);
         const advice = suggestion ? `did you mean '${suggestion}'?` : `known keys: ${keys.join(', ')}`;
         return { path: [...path, key], key: true, message: `unknown key '${key}' (${advice})` };
@@ -156,10 +160,10 @@ function describeIssue(
       return errorHere(`must be ${issue.values.map((allowed) => JSON.stringify(allowed)).join(' or ')}${advice}`);
     }
     case 'invalid_union': {
-      // The alternative whose type fits is probably the one that was meant.
-      const meant = issue.errors.find((issues) =>
-        issues.every((inner) => inner.code !== 'invalid_type' || inner.path.length > 0),
-      );
+      // Of the alternatives whose type fits, the one with the fewest issues was probably meant.
+      const [meant] = issue.errors
+        .filter((issues) => issues.every((inner) => inner.code !== 'invalid_type' || inner.path.length > 0))
+        .toSorted((a, b) => a.length - b.length);
       const errors = (meant ?? []).flatMap((inner) => describeIssue(inner, checked, path));
       if (errors.length > 0) return errors;
       const expected = issue.errors.flatMap((issues) =>

@@ -201,6 +201,15 @@ ports:
     ]);
   });
 
+  it.each([
+    ['{ env: KEY, file: key.txt }', "env: doesn't go with file"],
+    ['{ file: key.txt, fallbackEnv: KEY }', "fallbackEnv: doesn't go with file"],
+    ['{ env: [KEY] }', 'env: must be a string, not a list'],
+    ['{ fallbackEnv: KEY }', 'env: must be a string, not missing'],
+  ])('names the one mistake in the secret %s', async (secret, message) => {
+    expect(await mistakesOf(`secrets:\n  KEY: ${secret}\n`)).toEqual([`devcluster.yml:2: secrets.KEY.${message}`]);
+  });
+
   it('says which attribute Mesos would refuse', async () => {
     expect(
       await mistakesOf(
