@@ -68,16 +68,18 @@ export function readClaims(folder: string, except?: string): Claim[] {
 
 /**
  * Sets the claims of a cluster; existing ones that stay aren't written again.
+ * @param keepsEarlier whether the cluster's other claims stay
  * @returns false if the folder can't be written, which other users can cause
  */
 export async function writeClaims(
   folder: string,
   cluster: string,
   resources: readonly ClaimedResource[],
+  { keepsEarlier = false }: { keepsEarlier?: boolean } = {},
 ): Promise<boolean> {
   const unwritten = new Set(resources.map(formatClaimName));
   for (const { path, resource } of ownFiles(folder, cluster))
-    if (!unwritten.delete(formatClaimName(resource))) rmSync(path, { force: true });
+    if (!unwritten.delete(formatClaimName(resource)) && !keepsEarlier) rmSync(path, { force: true });
   for (let triesLeft = 20; triesLeft > 0; triesLeft--)
     try {
       if (!makeFolder(folder)) return false;

@@ -30,7 +30,6 @@ import {
   ephemeralPorts,
   findTestedLocalPorts,
   type LocalPorts,
-  listDroppedClaims,
   localClaims,
   withLocalPorts,
 } from './task-ports.ts';
@@ -125,10 +124,11 @@ async function findAndClaim(
   const keepsItsPorts = (name: string) => (stored?.nodes ?? request.keptTaskPorts)?.some((node) => node.name === name);
   for (const [i, { name }] of request.nodes.entries())
     if (keepsItsPorts(name) && !(await options.isRunning(name))) assertLocalPortsUnclaimed(name, localPorts[i]!, taken);
-  const droppedNodes = stored?.nodes.filter(({ name }) => !request.nodes.some((node) => node.name === name)) ?? [];
-  const claimed = [...addresses.claim, ...localPorts.flatMap(localClaims), ...listDroppedClaims(droppedNodes, taken)];
+  const claimed = [...addresses.claim, ...localPorts.flatMap(localClaims)];
   const warnings = [...addresses.warnings];
-  if (!(await writeClaims(claimsDir, paths.folder, claimed)))
+  // A dropped node's claims stay, since its data does, and an agent with data refuses to start with other task ports.
+  const keepsEarlier = stored !== undefined && !request.needsNewAddresses;
+  if (!(await writeClaims(claimsDir, paths.folder, claimed, { keepsEarlier })))
     warnings.unshift(
       `${claimsDir} can't be written, so other clusters may get the same ports; its owner should make it mode 1777.`,
     );

@@ -51,18 +51,6 @@ export function localClaims({ taskPorts, names: consolePort, balancer }: LocalPo
 }
 
 /**
- * Lists what a cluster claims for the nodes that it has dropped. Their data stays, and an agent with data refuses to
- * start with other task ports. A range that another cluster has already taken is left to that cluster.
- */
-export function listDroppedClaims(nodes: readonly NodeAllocation[], { claims }: TakenResources): PortRange[] {
-  return nodes
-    .flatMap(({ taskPorts, ports }) =>
-      localClaims({ taskPorts, names: ports['console-apps'], balancer: ports['load-balancer-apps'] }),
-    )
-    .filter((range) => !claims.some(({ resource }) => resourcesOverlap(resource, range)));
-}
-
-/**
  * Finds each node's ports at 127.0.0.1; an existing node keeps its own. The ranges overlap neither each other nor ports
  * that others use. If nothing else is left, they may contain ports that other users have claimed, and as a last resort
  * ports that other users listen on. A task that gets such a port fails, and is started again with another.

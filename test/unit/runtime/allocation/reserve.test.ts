@@ -362,26 +362,23 @@ describe('an existing cluster whose task ports another one has claimed', () => {
   });
 });
 
-describe('a node that has been dropped from a cluster', () => {
-  const request = allocationRequest('shrunk');
+describe.each(['auto', 'port-blocks'] as const)('a node dropped from a cluster with the addresses %s', (addresses) => {
+  const request = allocationRequest('shrunk', { addresses });
   const shrunk = { ...request, nodes: request.nodes.slice(0, 1) };
-  const listClaimedPorts = (except: string) => claimedPorts(readClaims(join(folder, 'claims'), except));
+  const listClaimedPorts = () => claimedPorts(readClaims(join(folder, 'claims')));
 
-  it('keeps the claim on its task ports, which its data needs when it returns', async () => {
+  it('keeps its claims, since its data needs the same task ports when it returns', async () => {
     const allocation = await reserve(request);
-    const before = listClaimedPorts('another');
-    await reserve(shrunk, allocation);
-    expect(new Set(listClaimedPorts('another'))).toEqual(new Set(before));
+    const before = new Set(listClaimedPorts());
+    await reserve(shrunk, await reserve(shrunk, allocation));
+    expect(new Set(listClaimedPorts())).toEqual(before);
   });
 
-  it("doesn't claim task ports that another cluster has taken since", async () => {
+  it("doesn't renew a lost claim, since a stopped cluster may have taken those ports", async () => {
     const allocation = await reserve(request);
-    const { taskPorts: taken } = allocation.nodes[1]!;
-    const rival = join(folder, 'rival');
-    mkdirSync(rival);
-    await writeClaims(join(folder, 'claims'), rival, [taken]);
+    await rm(join(folder, 'claims'), { recursive: true });
     await reserve(shrunk, allocation);
-    expect(listClaimedPorts(rival).filter((range) => overlaps(range, taken))).toEqual([]);
+    expect(listClaimedPorts().filter((range) => overlaps(range, allocation.nodes[1]!.taskPorts))).toEqual([]);
   });
 });
 
