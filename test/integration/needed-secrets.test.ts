@@ -116,6 +116,15 @@ it('lists and removes a secret before the first `up`', async ({ workspace }) => 
   expect(await list()).toMatchObject([{ name: 'pay', available: false }]);
 });
 
+it('names a mistake in the configuration before the first `up`', async ({ workspace }) => {
+  const { configure, readError } = createProject(workspace, web);
+  configure({ env: 'PAYMENTS_KEY', file: 'pay.key' });
+  expect(await readError('secret list')).toMatchObject({
+    code: 'CONFIG_INVALID',
+    message: expect.stringContaining('secrets.pay.env'),
+  });
+});
+
 it.for(['secret list', 'job run --env K={{secret.pay}} -- true'])(
   'keeps the stored values when `%s` runs without their sources',
   async (line, { workspace }) => {

@@ -1,7 +1,6 @@
 // Where the secrets go that the user gives. `up` starts nothing while an app lacks one, so they needn't wait for a cluster.
 import { dirname } from 'node:path';
 import { DevclusterError } from '#support/errors';
-import { fallBackTo } from '#support/ignored-errors';
 import { warnOfDaemonMismatch } from '../../cluster/daemon/mismatch.ts';
 import type { SecretStore } from '../../cluster/data/secret-store.ts';
 import { assertOwnStateFolder } from '../../cluster/state/record.ts';
@@ -22,7 +21,7 @@ export interface GivenSecrets extends SecretSources {
   cluster?: CliCluster;
 }
 
-/** @throws DevclusterError notFound if there is neither a cluster nor a configuration file */
+/** @throws DevclusterError notFound if there is neither a cluster nor a configuration file, usage if that file is invalid */
 export async function openGivenSecrets(context: CommandContext): Promise<GivenSecrets> {
   let cluster: CliCluster;
   try {
@@ -30,8 +29,8 @@ export async function openGivenSecrets(context: CommandContext): Promise<GivenSe
     cluster = await openCluster(context, { allowsIncompatibleNodes: true });
   } catch (error) {
     if (!(error instanceof DevclusterError) || error.code !== 'NO_SUCH_CLUSTER') throw error;
-    const loaded = await readConfiguration(context).catch(fallBackTo(undefined));
-    if (loaded?.file === undefined) throw error;
+    const loaded = await readConfiguration(context);
+    if (loaded.file === undefined) throw error;
     const store = await openStoreOfNextUp(context, loaded);
     return { store, sources: loaded.config.secrets, folder: dirname(loaded.file) };
   }
