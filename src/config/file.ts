@@ -136,12 +136,13 @@ function describeIssue(
   const value = valueAt(root, path);
   switch (issue.code) {
     case 'unrecognized_keys': {
-      const keys = keysAt(checked.schema, path);
-      const accepted = Object.keys(value as object).filter((key) => keys.includes(key) && !issue.keys.includes(key));
+      const keySets = listKeySets(checked.schema, path);
+      const keys = [...new Set(keySets.flat())];
+      const alternatives = keySets.map((keySet) => `{ ${keySet.join(', ')} }`).join(' or ');
       return issue.keys.slice(0, maxValidationErrors).map((key) => {
         // A known key belongs to another alternative of a union.
-        if (keys.includes(key) && accepted.length > 0)
-          return { path: [...path, key], key: true, message: `doesn't go with ${accepted.join(' and ')}` };
+        if (keys.includes(key))
+          return { path: [...path, key], key: true, message: `doesn't fit the other keys; use ${alternatives}` };
         const suggestion = findClosestWord(key, keys);
         const advice = suggestion ? `did you mean '${suggestion}'?` : `known keys: ${keys.join(', ')}`;
         return { path: [...path, key], key: true, message: `unknown key '${key}' (${advice})` };
@@ -181,13 +182,14 @@ function describeIssue(
   }
 }
 
-/** The keys that the schema knows at a path. */
-function keysAt(schema: unknown, path: readonly (string | number)[]): string[] {
+/** Lists the keys that the schema knows at a path, for each alternative of a union. */
+function listKeySets(schema: unknown, path: readonly (string | number)[]): string[][] {
   let schemas: unknown[] = [schema];
   for (const step of path) schemas = schemas.flatMap((schema) => childSchemas(schema, step));
-  return [
-    ...new Set(schemas.flatMap(unwrap).flatMap((schema) => Object.keys(getZodDefinition(schema).shape ?? {}))),
-  ].filter((key) => key !== '$schema');
+  return schemas
+    .flatMap(unwrap)
+    .map((schema) => Object.keys(getZodDefinition(schema).shape ?? {}).filter((key) => key !== '$schema'))
+    .filter((keys) => keys.length > 0);
 }
 
 /** The parts of a Zod schema's internal definition that are read here. */

@@ -201,9 +201,11 @@ ports:
     ]);
   });
 
+  const misfit = "doesn't fit the other keys; use { file, default } or { env, fallbackEnv, default } or { default }";
+
   it.each([
-    ['{ env: KEY, file: key.txt }', "env: doesn't go with file"],
-    ['{ file: key.txt, fallbackEnv: KEY }', "fallbackEnv: doesn't go with file"],
+    ['{ env: KEY, file: key.txt }', `env: ${misfit}`],
+    ['{ default: key, fallbackEnv: KEY }', `fallbackEnv: ${misfit}`],
     ['{ env: [KEY] }', 'env: must be a string, not a list'],
     ['{ fallbackEnv: KEY }', 'env: must be a string, not missing'],
   ])('names the one mistake in the secret %s', async (secret, message) => {
