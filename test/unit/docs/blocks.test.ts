@@ -38,7 +38,8 @@ it('splits a transcript into commands and their output', () => {
 });
 
 it.each([
-  ['other addresses and times', 'at 127.0.0.1:80 in 1.5 s', 'at  127.9.9.9:8080 in 20 s', []],
+  ['other addresses and times', 'at 127.1.2.3:80 in 1.5 s', 'at  127.9.9.9:8080 in 20 s', []],
+  ["127.0.0.1 for a node's address", 'at 127.1.2.3:80', 'at 127.0.0.1:80', ['at 127.1.2.3:80']],
   ['lines that the page leaves out', 'a\nc', 'a\nb\nc', []],
   ['a later start', 'exited (start 5)', 'exited (start 6, next try in 9 s)', []],
   ['another count', '/web 1/1', '/web 0/1', ['/web 1/1']],
