@@ -25,4 +25,4 @@ core=$(sed -n 's/^Cpus_allowed_list:[^0-9]*\([0-9]*\).*/\1/p' /proc/self/status)
 # This shell stays the first process, since one that changes its user is no longer killed with its parent.
 taskset --cpu-list "$core" env -i HOME=/tmp "$(command -v chroot)" --userspec=65534:65534 --groups=65534 kernel /linux.uml \
   mem=4G ubd0=/disk.img root=/dev/ubda rw hostfs=/tmp eth0=tuntap,cable con=null con0=null,fd:1 </dev/null >console.log ||
-  { tail console.log; exit 1; }
+  { tail -n 50 console.log; exit 1; }
