@@ -98,7 +98,9 @@ export async function createWorkspace(
       await interruptCommands(folder);
       await readLogs();
       uncaught.look();
-      if (mayHaveCluster()) await shell.run('down', '--yes');
+      // Without its name, `down` refuses a cluster that a project in a subfolder has taken over.
+      const selection = environment.DEVCLUSTER_NAME === cluster ? ['-c', cluster] : [];
+      if (mayHaveCluster()) await shell.run('down', '--yes', ...selection);
       await rm(`${folder}.cache`, { recursive: true, force: true });
       await rm(folder, { recursive: true, force: true });
       uncaught.close();
