@@ -1,6 +1,7 @@
 #!/bin/sh
 # Builds a Debian machine in the current folder: its kernel, and a disk with systemd, Docker, Node.js and the user dev.
-# It is Debian 13, since the User-Mode Linux of Debian 14 lacks IPv4 NAT, without which Docker doesn't start.
+# It is Debian 13 with the kernel of Debian 12. The User-Mode Linux of Debian 13 (6.12.113) panics while npm installs, and
+# that of Debian 14 lacks IPv4 NAT, without which Docker doesn't start.
 set -eu
 umask 022
 
@@ -9,17 +10,19 @@ mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | sed -n 1p
 [ -n "$mirror" ] || { echo "The build needs a Debian mirror in apt's lists. On Debian, run: apt-get update" >&2; exit 1; }
 mmdebstrap --variant=apt --dpkgopt=force-unsafe-io \
   --dpkgopt='path-exclude=/usr/share/doc/*' --dpkgopt='path-exclude=/usr/share/locale/*' \
-  --include='user-mode-linux systemd-sysv systemd-resolved libpam-systemd dbus kmod openssh-server sudo' \
+  --include='systemd-sysv systemd-resolved libpam-systemd dbus kmod openssh-server sudo' \
   --include='docker.io docker-cli busybox-static curl git iproute2 jq libatomic1 procps' \
   trixie root "$mirror"
 
-# The kernel needs a newer C library than the host may have.
+mmdebstrap --variant=extract --include=user-mode-linux bookworm uml "$mirror"
+
+# The kernel runs in a chroot, with its own C library.
 mkdir -p kernel/lib kernel/lib64 root/usr/lib/modules
-cp root/usr/bin/linux.uml kernel/
-cp root/usr/lib/x86_64-linux-gnu/libc.so.6 kernel/lib/
-cp root/usr/lib/x86_64-linux-gnu/ld-linux-x86-64.so.2 kernel/lib64/
-release=$(ls root/usr/lib/uml/modules)
-mv "root/usr/lib/uml/modules/$release" root/usr/lib/modules/
+cp uml/usr/bin/linux.uml kernel/
+cp uml/lib/x86_64-linux-gnu/libc.so.6 kernel/lib/
+cp uml/lib/x86_64-linux-gnu/ld-linux-x86-64.so.2 kernel/lib64/
+release=$(ls uml/usr/lib/uml/modules)
+mv "uml/usr/lib/uml/modules/$release" root/usr/lib/modules/
 chroot root depmod "$release"
 # This kernel has no nftables for IP.
 for name in iptables ip6tables; do chroot root update-alternatives --set $name /usr/sbin/$name-legacy; done
@@ -53,4 +56,4 @@ install -D -m 600 key.pub root/home/dev/.ssh/authorized_keys
 chroot root chown -R dev:dev /home/dev
 
 mkfs.ext4 -q -d root kernel/disk.img 12G
-rm -rf --one-file-system root
+rm -rf --one-file-system root uml
