@@ -45,6 +45,13 @@ describe.skipIf(noBrowser)('the console with missing facts', () => {
     return page;
   }
 
+  /** All pages of a context share its clock, so a test that sets the clock needs its own context. */
+  async function openPageWithOwnClock(): Promise<Page> {
+    const ownContext = await newContext(browser);
+    onTestFinished(() => ownContext.close());
+    return ownContext.newPage();
+  }
+
   /** Delays the matching requests until the returned function is called. */
   async function holdRequests(page: Page, pattern: RegExp): Promise<() => void> {
     let release = () => {};
@@ -103,6 +110,18 @@ describe.skipIf(noBrowser)('the console with missing facts', () => {
     await findState(page, 'sound', 'checking').waitFor();
   });
 
+  it("ends its doubt after a failed request, also if the computer's clock was set back", async () => {
+    const page = await openPageWithOwnClock();
+    await page.goto(`${url}/#/apps`);
+    await findState(page, 'sound', 'running').waitFor();
+    await page.route(/v2\/queue/, (route) => route.abort());
+    await createApp('late', 'sleep 1000');
+    await findState(page, 'sound', 'checking').waitFor();
+    await page.clock.setFixedTime(Date.now() - 3_600_000);
+    await page.unrouteAll();
+    await findState(page, 'sound', 'running').waitFor();
+  });
+
   it('shows a running app as checking while a request gets no response', async () => {
     const page = await openPage();
     await page.goto(`${url}/#/apps`);
@@ -152,7 +171,7 @@ describe.skipIf(noBrowser)('the console with missing facts', () => {
       writeFileSync(trigger, '');
       await expect.poll(() => existsSync(trigger)).toBe(false);
     };
-    const page = await openPage();
+    const page = await openPageWithOwnClock();
     // A busy server returns incomplete facts, for which the page rightly shows every app as checking.
     const markFactsComplete = async (route: Route) =>
       route.fulfill({ json: { ...(await (await route.fetch()).json()), isIncomplete: false } });
@@ -169,17 +188,24 @@ describe.skipIf(noBrowser)('the console with missing facts', () => {
     await page.route(/mesos\/tasks/, (route) => route.fulfill({ json: { tasks: [] } }));
     await crashOnce();
     await crashOnce();
-    // The crashes keep their real times. The page's clock stands still, so that a slow machine misses no state.
     const { gapMs, restartedAt } = await waitForRestart('/fragile');
+    await page.waitForResponse(/incident-facts/);
+    await page.waitForResponse(/incident-facts/);
+    expect(await page.evaluate('hasFlickered')).toBe(false);
+    // The crashes keep their real times. The page's clock stands still, so that a slow machine misses no state. After
+    // such a leap, the page may take its server for silent, and show every app as checking for a moment.
     await page.clock.setFixedTime(restartedAt + gapMs + 1000);
     await findState(page, 'fragile', 'degraded').waitFor();
     await page.getByRole('row', { name: /fragile.* 1 of 1/ }).waitFor();
+    await page.evaluate(`new MutationObserver(() => {
+      globalThis.hasRecovered ||= document.querySelector('.app-row:has([href*=fragile]) .running') !== null;
+    }).observe(document.body, { attributes: true, childList: true, subtree: true })`);
     await page.waitForResponse(/incident-facts/);
     await page.waitForResponse(/incident-facts/);
-    expect(await findState(page, 'fragile', 'degraded').count()).toBe(1);
-    expect(await page.evaluate('hasFlickered')).toBe(false);
+    expect(await page.evaluate('globalThis.hasRecovered ?? false')).toBe(false);
     await page.clock.setFixedTime(restartedAt + 2 * gapMs + 1000);
     await findState(page, 'fragile', 'running').waitFor();
+    expect(await page.evaluate('hasRecovered')).toBe(true);
 
     const release = await holdRequests(page, /mesos\/tasks/);
     await page.reload();

@@ -5,15 +5,16 @@ import { judgeWorkload } from '../../features/app-state/judge.ts';
 
 /** The fingerprints of the apps and pods for which the last diagnosis has reached a result, by their ids. */
 const diagnosedFingerprints = signal<ReadonlyMap<string, string>>(new Map());
-/** When the page last missed changes, and when it last fetched all that it has diagnosed, in ms since 1970. */
-const missedChangesAt = signal(0);
-const fetchedAllAt = signal(0);
+/** How often the page has missed changes. It is a count and not a time, since the computer's clock can be set back. */
+const misses = signal(0);
+/** How many of those misses the last diagnosis of all apps and pods has made up for. */
+const coveredMisses = signal<number | undefined>(undefined);
 
 /** Whether the page has the nodes' present state. Without it, a task that Marathon lists may be on a dead node. */
 export const areNodesCurrent = signal(false);
 
 /** Whether all apps and pods were fetched and diagnosed since the last failed request or lost connection. */
-export const isUpToDate = computed(() => areNodesCurrent.value && fetchedAllAt.value > missedChangesAt.value);
+export const isUpToDate = computed(() => areNodesCurrent.value && coveredMisses.value === misses.value);
 
 /** The ids of the apps and pods whose incidents the last poll has brought. */
 export const idsWithKnownIncidents = signal<ReadonlySet<string>>(new Set());
@@ -38,11 +39,16 @@ export function recordDiagnosed(workloads: readonly Workload[]): void {
   diagnosedFingerprints.value = new Map(workloads.map((workload) => [workload.id, computeFingerprint(workload)]));
 }
 
-export function recordFetchOfAll(at: number): void {
-  fetchedAllAt.value = at;
+export function countMisses(): number {
+  return misses.peek();
+}
+
+/** @param missesBefore what `countMisses` returned when the fetch began */
+export function recordFetchOfAll(missesBefore: number): void {
+  coveredMisses.value = missesBefore;
 }
 
 /** Puts all apps and pods in doubt, until they have been fetched and diagnosed again. */
 export function recordMissedChanges(): void {
-  missedChangesAt.value = Date.now();
+  misses.value = misses.peek() + 1;
 }

@@ -31,7 +31,14 @@ import { locateSandbox, type MesosTask } from '../model/tasks.ts';
 import { type AppSummary, applyCoverage, needsAttention, summarizeWorkload } from '../model/workloads.ts';
 import { visible } from '../parts/time.tsx';
 import { agentNames, agents, readAgents } from './agents.ts';
-import { idsWithKnownIncidents, isUpToDate, matchesDiagnosis, recordDiagnosed, recordFetchOfAll } from './coverage.ts';
+import {
+  countMisses,
+  idsWithKnownIncidents,
+  isUpToDate,
+  matchesDiagnosis,
+  recordDiagnosed,
+  recordFetchOfAll,
+} from './coverage.ts';
 import {
   readActivity,
   readApps,
@@ -143,6 +150,7 @@ const maxSingleFetches = 6;
  */
 export async function refreshStore({ ids }: Pick<Stale, 'ids'>): Promise<boolean> {
   const at = Date.now();
+  const missesBefore = countMisses();
   const fetchesAll = ids === 'all' || ids.size > maxSingleFetches;
   // An unknown id may be a pod's; pods are always requested together.
   const fetchesPods = fetchesAll || [...ids].some((id) => !marathonApps.peek().has(id));
@@ -168,7 +176,7 @@ export async function refreshStore({ ids }: Pick<Stale, 'ids'>): Promise<boolean
     deployments: nextDeployments,
     at,
     requestedIds: fetchesAll ? 'all' : ids,
-    fetchedAllAt: fetchesAll ? at : undefined,
+    coveredMisses: fetchesAll ? missesBefore : undefined,
   });
   // A page that has just opened shows the apps with their reasons, if these come soon.
   if (!loaded.peek())
@@ -206,8 +214,8 @@ let diagnosedVersions: ReadonlyMap<string, string> = new Map();
 function queueDiagnosis(snapshot: MarathonSnapshot): Promise<void> {
   // The new snapshot replaces a queued one, so it also covers the apps that were fetched for that one.
   const requestedIds = joinIds(snapshot.requestedIds, queuedSnapshot?.requestedIds ?? new Set());
-  const fetchedAllAt = snapshot.fetchedAllAt ?? queuedSnapshot?.fetchedAllAt;
-  queuedSnapshot = { ...snapshot, requestedIds, fetchedAllAt };
+  const coveredMisses = snapshot.coveredMisses ?? queuedSnapshot?.coveredMisses;
+  queuedSnapshot = { ...snapshot, requestedIds, coveredMisses };
   runningDiagnosis ??= diagnoseQueued().finally(() => {
     runningDiagnosis = undefined;
   });
@@ -244,7 +252,7 @@ async function diagnoseQueued(): Promise<void> {
     batch(() => {
       marathonDiagnoses.value = nextDiagnoses;
       recordDiagnosed(listWorkloads(snapshot));
-      if (snapshot.fetchedAllAt !== undefined) recordFetchOfAll(snapshot.fetchedAllAt);
+      if (snapshot.coveredMisses !== undefined) recordFetchOfAll(snapshot.coveredMisses);
     });
     diagnosedVersions = new Map(listWorkloads(snapshot).map((each) => [each.id, definitionOf(each).version]));
   }
@@ -312,8 +320,8 @@ interface MarathonSnapshot {
   at: number;
   /** The apps that were fetched for this snapshot. The others are carried over from earlier ones. */
   requestedIds: Stale['ids'];
-  /** When the fetch of all apps began, if this snapshot has its results. */
-  fetchedAllAt: number | undefined;
+  /** How often the page had missed changes when the fetch of all apps began, if this snapshot has its results. */
+  coveredMisses: number | undefined;
 }
 
 /** Returns the page's sources of information about these apps and pods, besides Marathon. */
