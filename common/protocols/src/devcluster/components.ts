@@ -111,7 +111,7 @@ const componentRows = {
   console: {
     title: 'Console',
     label: 'console',
-    version: '0.15.0',
+    version: '0.16.0',
     placement: 'control',
     own: true,
     needs: [],
@@ -123,7 +123,7 @@ const componentRows = {
   'load-balancer': {
     title: 'Load balancers',
     label: 'balancer',
-    version: '0.15.0',
+    version: '0.16.0',
     placement: 'every node',
     own: true,
     needs: ['marathon'],
