@@ -58,6 +58,11 @@ export interface ClusterRecord extends Stamped {
   worktreeOf?: string;
   /** Where that worktree was at its last `up`. */
   worktree?: RecordedWorktree | undefined;
+  /**
+   * Is set if a worktree's cluster has its own host folders and Docker volumes in place of those that its apps write to.
+   * One that 0.15.0 or earlier has created lacks it, since its data is in the shared ones.
+   */
+  hasOwnMounts?: true | undefined;
   /** The other linked worktrees in which `up` has run, so that they are found after a move. */
   sharingWorktrees?: readonly RecordedWorktree[] | undefined;
   /** Settings from flags and variables, so that a plain `up` keeps them. */

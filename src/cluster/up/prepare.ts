@@ -63,12 +63,14 @@ export async function prepareRun(context: ClusterContext, options: UpOptions): P
 
   const base = previous ?? (await createInitialRecord(context, config, keptRecord, options, needs));
   const closedConfig = base.runtime === 'docker' ? withDefaultIsolation(config) : config;
+  const checkout = recordCheckout(loaded, storedRecord);
   const record: ClusterRecord = {
     ...base,
     config: omitProxyPasswords(closedConfig, base.engine, base.allocation?.imageSet),
     registeredAgents,
     gate: previous?.gate ?? chooseGate({ ...base, config }, keptRecord),
-    ...recordCheckout(loaded, storedRecord),
+    ...checkout,
+    hasOwnMounts: storedRecord ? storedRecord.hasOwnMounts : checkout.worktreeOf ? true : undefined,
     repository: claimant ?? (storedRecord ?? base).repository,
     overrides: { ...storedRecord?.overrides, ...loaded.overrides },
     isOpenedByVariable: loaded.isOpenedByVariable,
