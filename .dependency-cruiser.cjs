@@ -38,8 +38,8 @@ const features = [
   'urls', // forwarder.ts: local ports that lead to an app's tasks, for `run` and the library
   'app-lifecycle', // stop.ts: `stop`, `start` and `restart` of an app, a pod or a group
   'prune', // unused-images.ts: the images and snapshots that `prune` offers
-  'down', // down.ts: `down`: whether a cluster's data is saved, kept or deleted
-  'snapshots', // save.ts: `snapshot save` and `restore`, and the copy that `down` saves
+  'down', // down.ts: `down`: whether a cluster has data, and so is kept
+  'snapshots', // save.ts: `snapshot save` and `restore`
   'trash', // restore.ts: the data of removed apps, and `trash restore`
   'recovery', // stopped-writers.ts: stops and starts apps for a save or a restore, and finishes an interrupted one
   'intercept', // intercept.ts: `intercept`: a local command takes an app's place

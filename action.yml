@@ -62,7 +62,7 @@ runs:
           runner=$(printf %s "$RUNNER_NAME" | tr '[:upper:]' '[:lower:]' | tr -cs 'a-z0-9' - | cut -c 1-16)
           NAME=ci-$runner-$(printf %s "$RUNNER_NAME $RUNNER_TEMP" | cksum | cut -d ' ' -f 1)
           # This is the job's first use, so what is there was left by a job that was killed.
-          "$command" down --yes --quiet --cluster "$NAME"
+          "$command" down --delete-data --quiet --cluster "$NAME"
         fi
         # Before `up`, whose failure the steps below report.
         printf '%s\n' "DEVCLUSTER=$command" "DEVCLUSTER_NAME=$NAME" >> "$GITHUB_ENV"
@@ -114,4 +114,4 @@ runs:
       env:
         NAME: ${{ inputs.name }}
       # Without the variable no cluster was started.
-      run: test -z "$DEVCLUSTER" || "$DEVCLUSTER" down --yes --cluster "${NAME:-$DEVCLUSTER_NAME}"
+      run: test -z "$DEVCLUSTER" || "$DEVCLUSTER" down --delete-data --cluster "${NAME:-$DEVCLUSTER_NAME}"

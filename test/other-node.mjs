@@ -31,7 +31,7 @@ async function runCluster(devcluster, runtime) {
     await devcluster('up', '--runtime', runtime, '--engine', 'embedded');
     await devcluster('list');
   } finally {
-    await devcluster('down', '--yes');
+    await devcluster('down', '--delete-data');
   }
 }
 

@@ -95,6 +95,6 @@ try {
   }
   await browser.close();
 } finally {
-  await devcluster('down', '--yes', '--quiet');
+  await devcluster('down', '--delete-data', '--quiet');
   await rm(folder, { recursive: true, force: true });
 }

@@ -52,7 +52,7 @@ os._exit(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]) & 255)
 try {
   await recordDailyLoop();
 } finally {
-  execFileSync(process.execPath, [bin, 'down', '--all', '--yes', '--quiet'], { env, stdio: 'ignore' });
+  execFileSync(process.execPath, [bin, 'down', '--all', '--delete-data', '--quiet'], { env, stdio: 'ignore' });
   await rm(stateHome, { recursive: true, force: true });
 }
 

@@ -37,7 +37,7 @@ const table = [
     group: 'everyday',
     summary: 'create or repair the cluster, and wait until it is ready',
     actsOnCluster: true,
-    defersOwnerWarning: true,
+    defersOwnerCheck: true,
     arguments: [
       {
         name: 'app',
@@ -117,12 +117,12 @@ const table = [
   {
     name: 'down',
     group: 'everyday',
-    summary: 'remove the cluster',
+    summary: 'remove the cluster, and keep its data',
     actsOnCluster: true,
-    defersOwnerWarning: true,
     options: [
       { flags: '--all', summary: 'remove all clusters' },
-      { flags: '--keep-data', summary: 'keep the data for the next `up`' },
+      { flags: '--keep-data', summary: 'keep the cluster for the next `up`, even without data' },
+      { flags: '--delete-data', summary: 'also delete its volumes, trash and secrets' },
       waitOption,
     ],
   },

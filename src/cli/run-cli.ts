@@ -157,7 +157,8 @@ function createContext(io: CliIo, request: CommandRequest, renderer: Renderer): 
 
 function needsOwnerCheck({ command, arguments: { action }, options }: CommandRequest): boolean {
   const onlyReads = options.dryRun === true || options.print === true;
-  return !onlyReads && !command.defersOwnerWarning && appliesToAction(command.actsOnCluster, action);
+  const selectsNone = command.name === 'down' && options.all === true;
+  return !onlyReads && !selectsNone && !command.defersOwnerCheck && appliesToAction(command.actsOnCluster, action);
 }
 
 function wouldStartTasks({ command, arguments: { action }, options }: CommandRequest): boolean {
@@ -175,7 +176,7 @@ async function runCommand(io: CliIo, request: CommandRequest, context: CommandCo
     await assertNoOptionKeptByNpx(context, command);
   }
   if (!commandsWithoutKeyWarning.includes(command.name)) await warnOfUnknownKeys(context, configSources(context));
-  if (needsOwnerCheck(request)) await (await import('./cluster/wrong-cluster.ts')).checkClusterOwner(context, command);
+  if (needsOwnerCheck(request)) await (await import('./cluster/owner.ts')).checkClusterOwner(context, command);
   if (wouldStartTasks(request)) await (await import('./cluster/isolation-guard.ts')).assertMayStartTasks(context);
   const module = await loadCommand(command.name);
   io.setFollowing?.(options.follow === true || options.watch === true || command.name === 'events');

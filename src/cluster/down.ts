@@ -25,10 +25,12 @@ export interface DownOptions {
   isNamed?: boolean;
   /** Is called once the cluster is locked, to confirm a removal that was decided earlier. */
   onlyIf?: () => Promise<boolean>;
-  /** Is called once the cluster is locked, before its data is deleted. It may save the data, or have it kept. */
-  beforeDeletingData?: (record: ClusterRecord | undefined) => Promise<{ keepData: boolean }>;
+  /** Is called once the cluster is locked, before anything is removed. Its result takes the place of `keepData`. */
+  prepareRemoval?: (record: ClusterRecord | undefined) => Promise<{ keepData: boolean }>;
   /** Is called after the removal if another Docker daemon has, or may have, parts of the cluster. */
   onLeftBehind?: (mismatch: DaemonMismatch) => void;
+  /** Is called if Docker's cluster of this name stays, since it is or may be somebody else's. */
+  onLeftToOtherOwner?: () => void;
   /** Is called after the removal if the record was damaged, and Docker, which may have the data, is unavailable. */
   onDockerSkipped?: (cluster: string) => void;
 }
@@ -52,17 +54,17 @@ async function removeLockedCluster(context: ClusterContext, name: string, option
   const { record, isDamaged } = await readRecordForRemoval(context, name, options);
   // Parts may still exist, if a process was killed before it wrote a record, or somebody removed the record.
   if (!hasFolder && !record) {
-    const keepData = await offerDataToCaller(context, record, options);
+    const keepData = await decideKeepData(context, record, options);
     return removeEverywhere(context, name, { ...options, keepData });
   }
   const mismatch = await assertInCurrentDaemon(context, record);
   if (record?.runtime === 'docker' && (await isLeftToOtherOwner(context, name, options))) {
     // The runtime then only removes what this state folder has. The plan would lead the caller to the other owner's nodes.
-    if (!(await offerDataToCaller(context, record.owner && record, options)))
+    if (!(await decideKeepData(context, record.owner && record, options)))
       await removeCluster(context, name, record, options);
     return false;
   }
-  const keepData = await offerDataToCaller(context, record, options);
+  const keepData = await decideKeepData(context, record, options);
   if (keepData) await assertOwnStateFolder(records.paths);
   const mayBeInDocker = !record && !hasLocalNodes(context, name);
   const isLeftInDocker = mayBeInDocker && (await describeOtherOwner(context, name, options)) !== undefined;
@@ -79,11 +81,14 @@ async function removeLockedCluster(context: ClusterContext, name: string, option
   if (keepData && isDamaged) await records.removeFile(name);
   if (mismatch) options.onLeftBehind?.(mismatch);
   if (isDamaged && mayBeInDocker) await reportSkippedDocker(context, name, options);
-  // After an earlier `down --keep-data`, only data was left, which doesn't count as a removed cluster.
+  // After an earlier `down`, only data was left, which doesn't count as a removed cluster.
   return record?.phase !== 'kept' && !isLeftInDocker;
 }
 
-/** Whether a killed `down` has saved the data that a removal would delete. Another Docker daemon may have other data. */
+/**
+ * Whether the `down` of 0.15.0 or earlier was killed while it deleted data that it had saved, so that only its snapshot is
+ * whole. Another Docker daemon may have other data.
+ */
 export async function isSavedForRemoval(context: ClusterContext, record: ClusterRecord | undefined): Promise<boolean> {
   return record?.isSavedForRemoval === true && !(await findDaemonMismatch(context, record));
 }
@@ -99,23 +104,24 @@ export async function readRecordAfterRemoval(
   return undefined;
 }
 
-/** Lets the caller save the data that would be deleted. @returns whether the data is kept */
-async function offerDataToCaller(
+async function decideKeepData(
   context: ClusterContext,
   record: ClusterRecord | undefined,
-  { keepData, beforeDeletingData }: DownOptions,
+  options: DownOptions,
 ): Promise<boolean> {
-  if (!keepData) return (await beforeDeletingData?.(record))?.keepData ?? false;
+  const { keepData } = (await options.prepareRemoval?.(record)) ?? options;
   // Stopping the apps in order needs the cluster's ports.
-  if (isPlanned(record)) await connectToCluster(context, record);
-  return true;
+  if (options.keepData && isPlanned(record)) await connectToCluster(context, record);
+  return keepData;
 }
 
 /** Whether Docker's cluster of this name is or may be somebody else's. The user is told of that. */
 async function isLeftToOtherOwner(context: ClusterContext, name: string, options: DownOptions): Promise<boolean> {
   const note = await describeOtherOwner(context, name, options);
-  if (note) context.progress.note(note);
-  return note !== undefined;
+  if (!note) return false;
+  context.progress.note(note);
+  options.onLeftToOtherOwner?.();
+  return true;
 }
 
 async function describeOtherOwner(

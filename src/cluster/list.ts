@@ -1,7 +1,7 @@
 import { messageOf } from '#support/errors';
 import type { ClusterContext } from './context.ts';
 import { openInspector } from './daemon/mismatch.ts';
-import { findClusterFolder } from './state/checkouts.ts';
+import { findConfigFolder, findOwnerFolder } from './state/checkouts.ts';
 import { isPlanned } from './state/record.ts';
 
 /** A line of `list`. Its `state` comes from the runtime alone; only `status` probes the services too. */
@@ -12,9 +12,9 @@ export interface ListedCluster {
   engine?: string;
   nodes?: number;
   createdAt?: string;
-  /** The folder of its configuration file, if it has one. */
+  /** The project folder that it belongs to, if any. */
   folder?: string | undefined;
-  /** Only after `down --keep-data`. */
+  /** Is set if `down` has kept the cluster. */
   dataKept?: true;
   /** Why the state is unknown. */
   reason?: string;
@@ -31,7 +31,8 @@ export async function listClusters(context: ClusterContext): Promise<ListedClust
 export async function describeListedCluster(context: ClusterContext, name: string): Promise<ListedCluster> {
   try {
     const record = await context.records.read(name);
-    const folder = record && findClusterFolder(record);
+    const folder = record && (findOwnerFolder(record) ?? findConfigFolder(record));
+    if (record?.phase === 'kept' && !isPlanned(record)) return { name, state: 'absent', folder, dataKept: true };
     if (!isPlanned(record))
       return { name, state: record ? 'degraded' : 'unknown', folder, reason: 'it was never started' };
     const summary = {

@@ -75,7 +75,7 @@ export type Endpoints = { readonly [Name in EndpointName]?: string };
 export interface StatusDocument {
   name: string;
   state: ClusterState;
-  /** Is set for an absent cluster whose data `down --keep-data` has kept. */
+  /** Is set for an absent cluster whose data `down` has kept. */
   dataKept?: true | undefined;
   runtime?: RuntimeKind | undefined;
   engine?: Engine | 'mixed' | undefined;

@@ -5,9 +5,10 @@ import { readMesosFlag, type ServerInvocation } from '#protocols/mesos/read-flag
 import { toRealPath } from '#support/files/checkout';
 import { folderContains } from '#support/files/links';
 import { isOpenPipe } from '#support/files/text-file';
+import { chooseOwner, type StoredCheckouts } from './project-folder.ts';
 
 /** The parts of a cluster's record, as any release wrote it, that have changed since. */
-export interface StoredRecord {
+export interface StoredRecord extends Omit<StoredCheckouts, 'latest' | 'configFolder'> {
   config: {
     components: Partial<Record<Component, object>>;
     network: object;
@@ -19,10 +20,9 @@ export interface StoredRecord {
   removedNodeVolumes?: object | undefined;
   configFolder?: string | undefined;
   configFile?: string | undefined;
-  configFolders?: readonly string[] | undefined;
+  projectFolder?: string | undefined;
   nestedWorktree?: string | undefined;
   worktreeOf?: string;
-  worktree?: { folder: string } | undefined;
   allocation?: { imageSet?: string; clusterdTag?: string | undefined };
   plan?: { runtime: string; endpoints: Readonly<Record<string, unknown>>; nodes: readonly StoredNode[] };
 }
@@ -51,6 +51,7 @@ export function upgradeClusterRecord<R extends StoredRecord>(stored: R): R {
     addClusterdTag,
     addConfigFolders,
     addNestedWorktree,
+    addOwner,
   ];
   return steps.reduce((record, step) => step(record), stored);
 }
@@ -131,4 +132,14 @@ function addNestedWorktree<R extends StoredRecord>(record: R): R {
   const ownFolders = configFolders.filter((folder) => !folderContains(toRealPath(folder), worktree.folder));
   if (ownFolders.length === configFolders.length) return record;
   return { ...record, nestedWorktree: worktree.folder, configFolders: [...ownFolders, worktree.folder] };
+}
+
+/** Releases up to 0.15.0 name no owner. They copy that of a later release, even if their `up` hands the cluster over. */
+function addOwner<R extends StoredRecord>(stored: R): R {
+  if (!/^0\.(\d|1[0-5])\./.test(stored.writtenBy?.version ?? '0.1.0')) return stored;
+  const { sharingWorktrees: _, ...record } = stored;
+  const configFolder = isOpenPipe(stored.configFile ?? '') ? undefined : stored.configFolder;
+  const latest = stored.nestedWorktree ?? configFolder ?? stored.projectFolder;
+  const worktree = stored.worktreeOf ? stored.worktree : undefined;
+  return { ...record, ...chooseOwner({ ...stored, latest, configFolder, worktree }) } as unknown as R;
 }

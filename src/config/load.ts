@@ -11,7 +11,7 @@ import { checkRules, maxValidationErrors } from './rules.ts';
 import { type Location, locateProject, type Scope } from './scope.ts';
 import { type SettingPath, settingRows, settings, withSetting } from './settings.ts';
 import type { ClusterConfig, RawConfig } from './types.ts';
-import { nameWorktreeCluster, omitExclusiveSettings } from './worktrees.ts';
+import { nameWorktreeCluster, omitExclusiveSettings, type WorktreeCluster } from './worktrees.ts';
 
 export interface ConfigSources {
   cwd: string;
@@ -20,6 +20,8 @@ export interface ConfigSources {
   file?: string | undefined;
   /** From the command line, by setting; undefined ones are ignored. */
   flags?: Readonly<Partial<Record<SettingPath, string | number | boolean | undefined>>>;
+  /** Whether a linked worktree owns the cluster with the project's name, and so needs no other. */
+  keepsProjectCluster?: (location: Location, own: WorktreeCluster) => Promise<boolean>;
 }
 
 export interface LoadedConfig {
@@ -75,7 +77,7 @@ export async function loadConfig(sources: ConfigSources, withoutFile: RawConfig 
       messages.push({ text: `${where}: ${error.message}`, detail: located ?? { source: where, ...error } });
     }
   if (messages.length > 0) throw createInvalidConfigError(messages, file?.path);
-  const scope = createScope(sources, locate(sources, file?.path), file?.raw ?? withoutFile);
+  const scope = await createScope(sources, locate(sources, file?.path), file?.raw ?? withoutFile);
   const isOpened = isOpenedByVariable(sources.env);
   return {
     ...completeConfig(isOpened ? withSetting(raw, 'network.allowed', 'all') : raw, scope, file?.path),
@@ -106,17 +108,29 @@ function locate(sources: ConfigSources, file: string | undefined): Location {
 }
 
 /** Chooses the cluster: that of -c, of DEVCLUSTER_NAME, of the worktree, of the file, or the default, in this order. */
-function createScope(sources: ConfigSources, location: Location, { name, worktrees }: NameSettings): Scope {
+async function createScope(sources: ConfigSources, location: Location, nameSettings: NameSettings): Promise<Scope> {
+  const { name, worktrees } = nameSettings;
   const projectName = name ?? defaultClusterName(ownUserName());
-  const worktree = worktrees === 'separate' && location.file !== undefined ? location.checkout.worktree : undefined;
-  const worktreeCluster = worktree && { name: nameWorktreeCluster(projectName, worktree), worktreeOf: projectName };
+  const worktreeCluster = await findWorktreeCluster(sources, location, projectName, worktrees);
   const configuredName = worktreeCluster?.name ?? name;
   const cluster = readNameOverride(sources) ?? configuredName ?? projectName;
   const isClusterNamed = sources.flags?.name !== undefined;
   const hiddenName = !isClusterNamed && configuredName !== cluster ? configuredName : undefined;
-  const isDefaultNameHidden = !isClusterNamed && configuredName === undefined && cluster !== projectName;
   const isNameOverridden = cluster !== (configuredName ?? projectName);
-  return { ...location, cluster, isClusterNamed, isNameOverridden, hiddenName, isDefaultNameHidden, worktreeCluster };
+  const sharesWorktrees = worktrees === 'shared';
+  return { ...location, cluster, isClusterNamed, isNameOverridden, hiddenName, sharesWorktrees, worktreeCluster };
+}
+
+async function findWorktreeCluster(
+  { keepsProjectCluster }: ConfigSources,
+  location: Location,
+  projectName: string,
+  worktrees: NameSettings['worktrees'],
+): Promise<WorktreeCluster | undefined> {
+  const { worktree } = location.checkout;
+  if (!worktree || location.file === undefined || worktrees === 'shared') return undefined;
+  const cluster = { name: nameWorktreeCluster(projectName, worktree), worktreeOf: projectName };
+  return worktrees === undefined && (await keepsProjectCluster?.(location, cluster)) ? undefined : cluster;
 }
 
 function describeDroppedNodeSettings(

@@ -32,8 +32,8 @@ export interface Scope extends Location {
   isNameOverridden?: boolean;
   /** The name that the file gives, if DEVCLUSTER_NAME replaces it with another. */
   hiddenName?: string | undefined;
-  /** Whether DEVCLUSTER_NAME selects another cluster than the default one, for a project without a name. */
-  isDefaultNameHidden?: boolean;
+  /** Whether the file has `worktrees: shared`. */
+  sharesWorktrees?: boolean;
   /** The cluster that the file gives to this linked worktree, even if another cluster is selected. */
   worktreeCluster?: WorktreeCluster | undefined;
 }

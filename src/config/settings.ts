@@ -77,7 +77,8 @@ export const settings = {
   worktrees: {
     kind: 'choice',
     choices: ['shared', 'separate'],
-    description: 'With separate, each linked git worktree has its own cluster, named NAME-WORKTREE. Default: shared',
+    description:
+      'Whether each linked git worktree has its own cluster, named NAME-WORKTREE, or shares that of the main checkout. Default: separate',
   },
   runtime: {
     kind: 'choice',

@@ -93,7 +93,7 @@ interface TimeoutConfig {
 /** The user's settings, with all defaults filled in. */
 export interface ClusterConfig {
   name: string;
-  /** With `separate`, each linked git worktree has its own cluster. Temporary clusters ignore it. */
+  /** Unless it is `shared`, each linked git worktree has its own cluster. Temporary clusters ignore it. */
   worktrees?: 'shared' | 'separate' | undefined;
   runtime: RuntimeKind | 'auto';
   engine: Engine | 'auto';

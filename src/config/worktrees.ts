@@ -1,4 +1,4 @@
-// With `worktrees: separate`, each linked git worktree has a cluster of its own.
+// Each linked git worktree has a cluster of its own, unless the file has `worktrees: shared`.
 //
 // The working directory chooses the cluster, unless `--config` names a file: a worktree inside the main checkout may
 // find the main checkout's devcluster.yml, and its `down` must not remove that checkout's cluster. A cluster records at

@@ -149,12 +149,6 @@ export interface AgentFolder {
   readFile(path: string): Promise<Buffer | undefined>;
   listFolder(path: string): Promise<string[]>;
   hasFiles(path: string): Promise<boolean>;
-  /** @returns the space that a folder takes, or undefined if that would take as long as packing it */
-  measureFolder(path: string): Promise<number | undefined>;
-  /** Does in advance what the first `packFolder` would have to wait for. */
-  preparePacking?(): Promise<unknown>;
-  /** Yields the content of an existing folder as a tar archive. @throws if the archive is incomplete */
-  packFolder(path: string): AsyncIterable<Buffer>;
   close(): Promise<void>;
 }
 

@@ -40,7 +40,7 @@ try {
   }
   table();
 } finally {
-  for (const runtime of ['docker', 'process']) await devcluster(of(runtime), 'down', '--yes').catch(() => {});
+  for (const runtime of ['docker', 'process']) await devcluster(of(runtime), 'down', '--delete-data').catch(() => {});
   rmSync(state, { recursive: true, force: true });
 }
 

@@ -51,7 +51,7 @@ export async function measureRestart(note) {
     await until(apps, isWhole);
     note('engine restarted, tasks healthy', since());
   } finally {
-    await devcluster('down', '--yes').catch(() => {});
+    await devcluster('down', '--delete-data').catch(() => {});
     await engine.close();
     rmSync(folder, { recursive: true, force: true });
   }

@@ -39,7 +39,9 @@ async function withFreshClone(measure) {
 
 async function measureFirstCommand(timeCommand) {
   const install = await timeCommand('npm ci');
-  const up = await timeCommand('npx devcluster up').finally(() => timeCommand('node bin/devcluster.js down --yes'));
+  const up = await timeCommand('npx devcluster up').finally(() =>
+    timeCommand('node bin/devcluster.js down --delete-data'),
+  );
   return { install, up, total: install + up };
 }
 

@@ -29,7 +29,7 @@ for (let i = 0; i < runs; i++)
     const measure = async ({ devcluster }) => {
       const send = ['node', '-e', sendScript, hostGateway, String(sink.address().port)];
       figures[kind].throughput.push(megabytes / Number((await devcluster('exec', 'node-1', '--', ...send)).stdout));
-      await devcluster('down', '--yes');
+      await devcluster('down', '--delete-data');
       figures[kind].up.push((await devcluster('up', '--no-samples')).seconds);
     };
     await withCluster(config, measure, 'docker');

@@ -22,7 +22,7 @@ async function measureUp(count) {
     );
     return (await runDevcluster('up')).seconds;
   } finally {
-    await runDevcluster('down', '--yes').catch(() => {});
+    await runDevcluster('down', '--delete-data').catch(() => {});
     rmSync(folder, { recursive: true, force: true });
   }
 }

@@ -33,7 +33,7 @@ export async function withCluster(config, measure, runtime = 'process', program 
     });
     report('load average', loadavg()[0], '');
   } finally {
-    await devcluster('down', '--yes').catch(() => {});
+    await devcluster('down', '--delete-data').catch(() => {});
     rmSync(folder, { recursive: true, force: true });
   }
 }

@@ -39,10 +39,10 @@ async function compareVariants() {
     writeDefinitions(folder);
     // The first cluster builds the nodes' image, which must not be measured.
     await runUp(folder, {});
-    await runDevcluster(folder, 'down', '--yes');
+    await runDevcluster(folder, 'down', '--delete-data');
     printMedians(await measureRounds(folder));
   } finally {
-    await runDevcluster(folder, 'down', '--yes').catch(() => {});
+    await runDevcluster(folder, 'down', '--delete-data').catch(() => {});
     await run('docker', ['rmi', image]).catch(() => {});
     rmSync(folder, { recursive: true, force: true });
   }
@@ -99,7 +99,7 @@ async function measureUp(folder, { isRunning }) {
   const apps = JSON.parse((await runDevcluster(folder, 'apps', '--json')).stdout);
   if (apps.filter((app) => app.tasksHealthy === 1).length !== appNames.length)
     throw new Error(`up has ended before all apps were healthy: ${JSON.stringify(apps)}`);
-  await runDevcluster(folder, 'down', '--yes');
+  await runDevcluster(folder, 'down', '--delete-data');
   return seconds;
 }
 

@@ -23,7 +23,7 @@ try {
   await burst();
   await manyApps();
 } finally {
-  await devcluster(env, 'down', '--yes').catch(() => {});
+  await devcluster(env, 'down', '--delete-data').catch(() => {});
   rmSync(state, { recursive: true, force: true });
 }
 const widths = [0, 1, 2].map((i) => Math.max(...rows.map((row) => row[i].length)));

@@ -38,7 +38,7 @@ async function compareSizes() {
     }
     console.log(`load average: ${loadavg()[0].toFixed(1)}`);
   } finally {
-    await runDevcluster(folder, 'down', '--yes').catch(() => {});
+    await runDevcluster(folder, 'down', '--delete-data').catch(() => {});
     await run('docker', ['rm', '--force', name]).catch(() => {});
     await run('docker', ['rmi', image]).catch(() => {});
     rmSync(folder, { recursive: true, force: true });

@@ -31,6 +31,6 @@ export async function withTunnel({ name, image, appFile }, work) {
       console.log(JSON.stringify(await measurePort('tunnel', [${tasks[0].ports[0]}, '127.0.0.1'])));`;
     await work(async () => JSON.parse(await runNode('--input-type=module', '-e', script)));
   } finally {
-    await devcluster('down', '--yes').finally(() => docker('rm', '--force', name));
+    await devcluster('down', '--delete-data').finally(() => docker('rm', '--force', name));
   }
 }

@@ -43,7 +43,7 @@ export async function playDay(machine: Machine, commands: Iterable<Step>): Promi
     await fc.asyncModelRun(() => ({ model: known, real: user }), commands);
     if (!known.stopped && !known.isChecked) await seesEverything(known, user);
   } finally {
-    await user.does('down', '--yes');
+    await user.does('down', '--delete-data');
     const left = processesNaming(`${user.workspace.environment.XDG_STATE_HOME}/devcluster`);
     await user.workspace.close().finally(() => user.laptop?.close());
     expect(left, 'processes after down').toEqual([]);

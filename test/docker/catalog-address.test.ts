@@ -51,7 +51,7 @@ it.skipIf(none)(
       expect(refusals).toContain(await askAs(65534, PAYMENTS_URL));
     }
 
-    await succeed('down', '--yes');
+    await succeed('down', '--delete-data');
     await expect(fetchText()).rejects.toThrow('ECONNREFUSED');
     await succeed('up');
     expect(await fetchText()).toContain('paid');

@@ -91,7 +91,7 @@ describe.skipIf(none)('generate compose', () => {
   it("leaves the router of an existing cluster out of the servers' settings", async () => {
     await workspace.run('up', '--nodes', '1', '--no-samples');
     const { stdout } = await workspace.with({ env: { DEVCLUSTER_ALLOWED: 'all' } }).run('generate', 'compose');
-    await workspace.run('down', '--yes');
+    await workspace.run('down', '--delete-data');
     expect(stdout).toContain('mesos-dns');
     expect(stdout).not.toMatch(/router/i);
   });

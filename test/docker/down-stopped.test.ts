@@ -99,6 +99,6 @@ it.skipIf(none)('the moved folder of an earlier release survives upgrades and a 
     for (const line of lines) await run(line);
     expect(await readRows('/data/db'), lines[0]).toMatch(rowsOf('/data/db'));
   }
-  await run('down --yes');
+  await run('down --delete-data');
   expect(await workspace.remains()).toEqual([]);
 });

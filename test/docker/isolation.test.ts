@@ -165,7 +165,7 @@ describe.skipIf(none)('an isolated cluster', () => {
     expect(await connect(...Object.keys(onlyApi))).toEqual(onlyApi);
     expect(await fetchPage(store.id), 'no task has restarted').toBe('started\nstarted\n');
 
-    await workspace.spawn('down', '--yes', '--json').json();
+    await workspace.spawn('down', '--delete-data', '--json').json();
     expect(await listClusterObjects(workspace.cluster, docker)).toEqual([]);
   });
 

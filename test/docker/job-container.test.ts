@@ -305,7 +305,7 @@ describe.skipIf(none)('the cluster of `up` in a job that is not root', () => {
     expect((await neighbour.devcluster.run(...run, '-c', cluster, '--', 'true')).stderr).toContain('another job');
     expect(await readState()).toEqual(before);
     for (const args of [
-      ['down', '--yes'],
+      ['down', '--delete-data'],
       ['prune', '--yes'],
       [...run, '--', 'true'],
     ]) {
@@ -353,7 +353,7 @@ describe.skipIf(none)('the clusters of a killed job', { tags: ['release'] }, () 
     const [next] = await raceForCluster(others);
     expect((await pingMarathon(next)).status).toBe(200);
     expect(await listTunnels(next)).toHaveLength(1);
-    await next.devcluster.run('down', '--yes', '--json').json();
+    await next.devcluster.run('down', '--delete-data', '--json').json();
     expect(await pipeline.workspace.remains()).toEqual([]);
     expect(await listTunnels(next)).toEqual([]);
   });
@@ -403,10 +403,10 @@ it.skipIf(none)(
     for (const command of ['prune', 'down']) {
       const { stderr } = await rebuilt.devcluster.run(command, '--yes');
       expect(await listRunningContainers(cluster), command).toEqual(before);
-      expect(stderr).toContain(`down -c ${cluster} --yes`);
+      expect(stderr).toContain(`down -c ${cluster} --delete-data`);
     }
     await rebuilt.devcluster.run('up', '--json').json();
-    await rebuilt.devcluster.run('down', '--yes', '--json').json();
+    await rebuilt.devcluster.run('down', '--delete-data', '--json').json();
     expect(await listClusterObjects(cluster)).toEqual([]);
   },
 );
@@ -419,7 +419,7 @@ it.skipIf(none)(
     const run = (...args: string[]) => job.shell.run('env', 'HOME=/', 'node', '/package/bin/devcluster.js', ...args);
     await run('up', '--only', 'zookeeper', '--nodes', '1', '--json').json();
     expect((await job.shell.run('ls', `/tmp/devcluster-${jobUser}/devcluster`)).stdout).not.toBe('');
-    expect(await run('down', '--yes', '--json').json()).toMatchObject({ removed: true });
+    expect(await run('down', '--delete-data', '--json').json()).toMatchObject({ removed: true });
   },
 );
 
@@ -488,7 +488,7 @@ describe.skipIf(lacksExample)(`${recipes} on examples/stack`, () => {
     expect(await listClusterObjects(`ci-${job.id}`)).not.toEqual([]);
     // None of the script's processes, such as the tunnel, is sure to last until `after_script`.
     await job.restart();
-    await job.runScript([setName, 'npx --no -- devcluster down --yes']);
+    await job.runScript([setName, 'npx --no -- devcluster down --delete-data']);
     expect(await listClusterObjects(`ci-${job.id}`)).toEqual([]);
   });
 

@@ -113,7 +113,7 @@ describe.skipIf(none)('a daemon on another machine', () => {
     const { workspace: other } = await startJob(files, { CI: 'true', DEVCLUSTER_NAME: job.workspace.cluster });
     const error = await readError(other, 'up');
     expect(error).toMatchObject({ code: 'NAME_IN_USE', message: expect.stringContaining('another job') });
-    await other.run('down', '--yes', '--json').json();
+    await other.run('down', '--delete-data', '--json').json();
     expect(await listDaemonContent()).toEqual(before);
     expect((await pingMarathon(job)).status).toBe(200);
 
@@ -142,7 +142,7 @@ describe.skipIf(none)('a daemon on another machine', () => {
       portForwarder: { tunnel: 'running' },
     });
     expect((await pingMarathon(job)).status).toBe(200);
-    await workspace.run('down', '--yes', '--json').json();
+    await workspace.run('down', '--delete-data', '--json').json();
     expect(await listClusterObjects(workspace.cluster, engine.api)).toEqual([]);
     expect(listNamespacePorts(job.machine.pid)).toEqual([]);
   });
@@ -162,10 +162,10 @@ describe.skipIf(none)('a daemon on another machine', () => {
 
     const { stderr } = await other.run('prune', '--yes');
     expect(stderr).toContain(`'${cluster}' is left alone`);
-    expect(stderr).toContain(`down -c ${cluster} --yes`);
+    expect(stderr).toContain(`down -c ${cluster} --delete-data`);
     expect((await pingMarathon(job)).status).toBe(200);
 
-    await other.run('down', '-c', cluster, '--yes', '--json').json();
+    await other.run('down', '-c', cluster, '--delete-data', '--json').json();
     expect(await listClusterObjects(cluster, engine.api)).toEqual([]);
   });
 });

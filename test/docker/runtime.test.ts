@@ -360,7 +360,7 @@ describe.skipIf(none)("a cluster in Docker that can't be created", () => {
 
   it('is removed only by name if its state folder was lost', async () => {
     await workspace.spawn('up', '--nodes', '1', '--no-samples', '--json').json();
-    onTestFinished(async () => void (await workspace.run('down', '-c', workspace.cluster, '--yes')));
+    onTestFinished(async () => void (await workspace.run('down', '-c', workspace.cluster, '--delete-data')));
     await rm(join(workspace.stateHome, 'devcluster'), { recursive: true });
     const elsewhere = await workspace
       .with({ env: { XDG_STATE_HOME: join(workspace.folder, 'other') } })
@@ -368,7 +368,7 @@ describe.skipIf(none)("a cluster in Docker that can't be created", () => {
     expect(JSON.parse(elsewhere.stdout)).toEqual({ removed: [], failed: [] });
     const before = (await workspace.remains()).sort();
     for (const command of ['prune', 'down'])
-      expect((await workspace.run(command, '--yes')).stderr).toContain(`down -c ${workspace.cluster} --yes`);
+      expect((await workspace.run(command, '--yes')).stderr).toContain(`down -c ${workspace.cluster} --delete-data`);
     expect((await workspace.remains()).sort()).toEqual(before);
     const guest = {
       Image: tinyImage,
@@ -378,7 +378,7 @@ describe.skipIf(none)("a cluster in Docker that can't be created", () => {
     const { json } = await testEngine.call<{ Id: string }>('POST', '/containers/create', guest);
     deleteAfterTest(`/containers/${json.Id}?force=1`);
     await testEngine.call('POST', `/containers/${json.Id}/start`);
-    expect(await workspace.run('down', '-c', workspace.cluster, '--yes', '--json').json()).toMatchObject({
+    expect(await workspace.run('down', '-c', workspace.cluster, '--delete-data', '--json').json()).toMatchObject({
       removed: true,
     });
     expect(await workspace.remains()).toEqual([]);

@@ -16,7 +16,7 @@ it.skipIf(none)(`${title} bring every row back, also in a second worktree and on
   await checkSavedDatabases(workspace, { version: standInVersion });
   await workspace
     .with({ folder: `${workspace.folder}/main` })
-    .run('down', '--yes', '--json')
+    .run('down', '--delete-data', '--json')
     .json();
   expect(await workspace.remains()).toEqual([]);
 });

@@ -85,7 +85,7 @@ it.skipIf(none)("a task's folders are in its node's volume, also after the recor
   await rm(join(workspace.stateHome, 'devcluster', workspace.cluster), { recursive: true });
   await workspace.run('up', '--json').json();
   await expect.poll(() => runInApp('cat /data/note')).toBe('saved\n');
-  await workspace.run('down', '--yes', '--json').json();
+  await workspace.run('down', '--delete-data', '--json').json();
   expect(await workspace.remains()).toEqual([]);
 });
 

@@ -46,7 +46,7 @@ it("gives entries the same addresses in a colleague's cluster, in any order, unl
   await writeProject(workspace, ['one', 'two']);
   await succeed(workspace, 'up');
   const urls = await readUrls(workspace);
-  await succeed(workspace, 'down', '--yes');
+  await succeed(workspace, 'down', '--delete-data');
 
   const colleague = await createWorkspace({ env: { DEVCLUSTER_NAME: workspace.cluster } });
   onTestFinished(() => colleague.close());

@@ -82,7 +82,7 @@ describe.skipIf(none)("a catalog entry's password", () => {
     await succeed(workspace, 'up');
     await query(workspace, "create table notes as select 'first'");
     await succeed(workspace, 'snapshot', 'save', '--file', 'seed.tar');
-    await succeed(workspace, 'down', '--yes');
+    await succeed(workspace, 'down', '--delete-data');
 
     writeProject(workspace);
     await succeed(workspace, 'up');

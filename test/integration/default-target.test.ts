@@ -137,8 +137,8 @@ it('keeps a script under `run` on its cluster, until the script itself chooses a
   const script = `
     dc() { "${process.execPath}" "${bin}" -q "$@" >/dev/null; }
     dc apps; echo "earlier choice $?"
-    dc down --yes; dc apps; echo "after down $?"
-    dc up; dc apps; echo "after up $?"; dc down --yes
+    dc down --delete-data; dc apps; echo "after down $?"
+    dc up; dc apps; echo "after up $?"; dc down --delete-data
     (unset DEVCLUSTER_NAME; dc apps); echo "outside $?"
     dc apps --target shared; echo "option $?"
     (export DEVCLUSTER_TARGET=shared; dc apps); echo "variable $?"
@@ -163,11 +163,11 @@ it("keeps a child with the library's environment on its cluster, also once that 
     await child.run('apps', '--json').json();
     await keepCluster(cluster.name, { XDG_STATE_HOME: stateHome });
     await child.run('apps', '--json').json();
-    await child.run('down', '--yes');
+    await child.run('down', '--delete-data');
     expect((await child.run('apps', '--json')).stdout).toContain('NO_SUCH_CLUSTER');
     expect(requests).toEqual([]);
   } finally {
     await cluster.stop();
-    await child.run('down', '--yes');
+    await child.run('down', '--delete-data');
   }
 });

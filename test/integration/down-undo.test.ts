@@ -23,10 +23,10 @@ describe.skipIf(skipped(!noTerminal(), '`down` in a terminal', noTerminal() ?? '
     await deploy(workspace, ...definitions);
     await workspace.run('snapshot', 'restore', name!, '--json').json();
     expect(readVolumes(workspace)).toEqual(rows);
-    await workspace.run('down', '--yes');
+    await workspace.run('down', '--delete-data');
     expect((await up()).stderr).not.toContain('snapshot');
     await workspace.run('snapshot', 'remove', name!, '--json').json();
-    await workspace.run('down', '--yes');
+    await workspace.run('down', '--delete-data');
     expect(readdirSync(workspace.stateHome)).toEqual([]);
   });
 
@@ -134,7 +134,7 @@ it('`prune` and `run` spare running nodes whose record is lost, and `up` brings 
   await deploy(workspace, volumeApp('/data/db'));
   const rows = fillVolumes(workspace, 'precious');
   rmSync(join(workspace.stateHome, 'devcluster', workspace.cluster, 'cluster.json'));
-  expect((await workspace.run('prune', '--yes')).stderr).toContain(`down -c ${workspace.cluster} --yes`);
+  expect((await workspace.run('prune', '--yes')).stderr).toContain(`down -c ${workspace.cluster} --delete-data`);
   const temporary = await workspace.spawn('run', '-c', workspace.cluster, '--', 'true').ended;
   expect(temporary.stderr).toContain(`An earlier cluster '${workspace.cluster}' has left data`);
   await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json();

@@ -205,7 +205,7 @@ it('starts another cluster if DEVCLUSTER_KEEP=1 has kept the one whose start fai
   const runCommand = (...args: string[]) => promisify(execFile)(process.execPath, [bin, ...args], { env });
   onTestFinished(async () => {
     await exit();
-    await runCommand('down', '--all', '--yes');
+    await runCommand('down', '--all', '--delete-data');
   });
   const listClusters = async () => JSON.parse((await runCommand('list', '--json')).stdout) as { name: string }[];
   const [kept] = await listClusters();

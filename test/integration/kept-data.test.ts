@@ -146,7 +146,7 @@ it.concurrent('Ctrl-C while `up` deploys keeps the data that `down --keep-data` 
       () => own.spawn('logs', keeper.id),
       ({ stdout }) => / {2}1\n.* {2}2$/m.test(stdout),
     );
-    await own.spawn('down', '--yes', '--json').json();
+    await own.spawn('down', '--delete-data', '--json').json();
     expect(await readdir(own.stateHome)).toEqual([]);
   } finally {
     await own.close();

@@ -26,7 +26,7 @@ itWithFixtures('`up` names a renamed app until its command has removed it', asyn
 it("the commands that `up` prints copy a renamed cluster's data", { tags: ['release'] }, async () => {
   const workspace = await createWorkspace({ env: { DEVCLUSTER_NAME: '' } });
   onTestFinished(async () => {
-    await workspace.run('down', '--all', '--yes');
+    await workspace.run('down', '--all', '--delete-data');
     await workspace.close();
   });
   write(workspace, 'devcluster.yml', { ...settings, name: workspace.cluster });

@@ -85,7 +85,7 @@ export async function checkSavedDatabases(workspace: Workspace, options: object 
     await second.run('snapshot', 'save', '--file', file, '--json').json();
     await dropEverything(second);
   } finally {
-    await second.run('down', '--yes');
+    await second.run('down', '--delete-data');
   }
   expect([await readEverything(main), await serverStart()]).toEqual([everything, startedAt]);
 

@@ -151,7 +151,9 @@ describe('snapshot', () => {
     expect(await errorCodeOf(workspace, 'snapshot', 'save', '../seed')).toBe('BAD_SNAPSHOT_NAME');
     await workspace.run('snapshot', 'save', 'seed', '--force', '--json').json();
 
-    expect((await workspace.run('down', '--yes')).stderr).toContain(`Earlier snapshots of '${cluster.name}' are kept`);
+    expect((await workspace.run('down', '--delete-data')).stderr).toContain(
+      `Earlier snapshots of '${cluster.name}' are kept`,
+    );
     expect(await workspace.run('list', '--json').json()).toEqual([]);
     expect(await listNames(workspace)).toEqual(['seed']);
     expect((await workspace.run('completion', '--names', 'snapshots')).stdout).toBe('seed\n');
@@ -161,7 +163,7 @@ describe('snapshot', () => {
     await workspace.run('snapshot', 'restore', 'seed', '--json').json();
     expect(readVolumes(workspace)).toEqual(second);
 
-    await workspace.run('down', '--yes', '--json').json();
+    await workspace.run('down', '--delete-data', '--json').json();
     await workspace.run('snapshot', 'remove', 'seed', '--json').json();
     expect(await errorCodeOf(workspace, 'snapshot', 'remove', 'seed')).toBe('NO_SUCH_SNAPSHOT');
     expect(readdirSync(workspace.stateHome)).toEqual([]);
@@ -309,7 +311,10 @@ describe('`down` in a second checkout', { tags: ['release'] }, () => {
     await follow(workspace, await first.run('up'), new RegExp(`^snapshot restore ${name}$`));
     expect(readVolumes(workspace)).toEqual(rows);
     // The new cluster has only had one checkout.
-    expect(await first.run('down', '--yes', '--json').json()).toEqual({ name: workspace.cluster, removed: true });
+    expect(await first.run('down', '--delete-data', '--json').json()).toEqual({
+      name: workspace.cluster,
+      removed: true,
+    });
   });
 
   it('saves a stopped cluster, so that the next `up` is empty as before', async ({ workspace }) => {
@@ -354,8 +359,8 @@ describe('`down` in a second checkout', { tags: ['release'] }, () => {
     expect(await second.run('down', '--json').json()).toMatchObject({ dataKept: true });
     await first.run('up', '--json').json();
     expect(readVolumes(workspace)).toEqual(rows);
-    expect(kept.stderr).toContain(`down -c ${workspace.cluster} --yes\``);
-    await second.run('down', '-c', workspace.cluster, '--yes', '--json').json();
+    expect(kept.stderr).toContain(`down -c ${workspace.cluster} --delete-data\``);
+    await second.run('down', '-c', workspace.cluster, '--delete-data', '--json').json();
     expect(readVolumes(workspace)).toEqual([]);
   });
 

@@ -155,7 +155,7 @@ it.skipIf(noGit).for(cases)(
           expect(result.stdout + result.stderr, label).not.toMatch(/belongs to|Another checkout/);
       }
     } finally {
-      await workspace.run('down', '--all', '--yes');
+      await workspace.run('down', '--all', '--delete-data');
     }
   },
 );

@@ -100,7 +100,7 @@ export async function createWorkspace(
       uncaught.look();
       // Without its name, `down` refuses a cluster that a project in a subfolder has taken over.
       const selection = environment.DEVCLUSTER_NAME === cluster ? ['-c', cluster] : [];
-      if (mayHaveCluster()) await shell.run('down', '--yes', ...selection);
+      if (mayHaveCluster()) await shell.run('down', '--delete-data', ...selection);
       await rm(`${folder}.cache`, { recursive: true, force: true });
       await rm(folder, { recursive: true, force: true });
       uncaught.close();

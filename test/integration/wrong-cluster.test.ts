@@ -48,7 +48,7 @@ it('keeps a cluster for a project that is moved after its `up`', async ({ worksp
     .run(...up, '--json')
     .json();
   await rename(at('shop'), at('moved'));
-  expect((await workspace.with({ folder: at('blog') }).run('down', '--yes')).code).toBe(6);
+  expect((await workspace.with({ folder: at('blog') }).run('down', '--delete-data')).code).toBe(6);
   expect((await workspace.with({ folder: at('moved') }).run(...up)).code).toBe(0);
 });
 

@@ -136,7 +136,7 @@ function checkSnapshot() {
 }
 
 function checkDown(resourcesBefore) {
-  runCommand('devcluster down --yes');
+  runCommand('devcluster down --delete-data');
   assert.deepEqual(listResources(), resourcesBefore);
   assert.equal(runCommand('find ~ ! -user dev'), '');
 }

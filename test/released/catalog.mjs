@@ -47,7 +47,7 @@ export async function checkDatabases({ old, current }, home, runtime) {
     await current(['up']);
     await assertRows(current, 'old', 'devcluster');
 
-    await current(['down', '--yes']);
+    await current(['down', '--delete-data']);
     await assert.rejects(current(['up']), /WRONG_CATALOG_PASSWORD/);
     writeProject((entry) => `{{catalog.${entry}.url}}`);
     await current(['up']);
@@ -58,14 +58,14 @@ export async function checkDatabases({ old, current }, home, runtime) {
     await current(['snapshot', 'restore', 'released']);
     await assertRows(current, 'old', 'devcluster');
 
-    await current(['down', '--yes']);
+    await current(['down', '--delete-data']);
     await current(['up']);
     await current(['snapshot', 'restore', 'present']);
     await assertRows(current, 'new', ...passwords);
     await current(['up']);
     await assertRows(current, 'new', ...passwords);
   } finally {
-    await current(['down', '--yes']);
+    await current(['down', '--delete-data']);
   }
 }
 

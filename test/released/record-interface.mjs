@@ -53,7 +53,7 @@ async function recordOutputs() {
   try {
     return Object.entries(await shapesOfOutputs({ folder, run }));
   } finally {
-    await run(['down', '--yes']);
+    await run(['down', '--delete-data']);
     rmSync(folder, { recursive: true, force: true });
   }
 }

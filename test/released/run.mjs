@@ -83,7 +83,7 @@ async function open(clone, runtime, { left, opened, variables }, commit) {
     if (after.join() !== before.join())
       throw new Error(`other tasks run now:\n${before.join('\n')}\n→\n${after.join('\n')}`);
   } finally {
-    await current(['down', '--yes']);
+    await current(['down', '--delete-data']);
   }
 }
 

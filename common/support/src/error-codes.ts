@@ -51,7 +51,9 @@ export const errorCodes = {
     NOT_IN_CLUSTER: 'The command needs a component that this cluster was created without.',
     CLUSTER_EXISTS: 'A temporary cluster was to get the name of a cluster that already exists.',
     OTHER_PROJECT:
-      'The cluster belongs to another repository. Give the project its own `name`, unset `DEVCLUSTER_NAME`, or use `-c`.',
+      'The cluster belongs to another project folder. Give the project its own `name`, unset `DEVCLUSTER_NAME`, or use `-c`.',
+    DATA_KEPT:
+      '`down --yes` has removed the cluster, but kept its data. Replace `--yes` with `--delete-data` or `--keep-data`.',
     CLUSTER_DIFFERS:
       "The configuration asks for a change that the existing cluster can't make without losing its data.",
     ISOLATION_DIFFERS:
@@ -275,8 +277,6 @@ export const errorCodes = {
     SNAPSHOT_DAMAGED: "The file isn't a snapshot, is incomplete or damaged, or would write outside of a volume.",
     SNAPSHOT_TOO_NEW: 'The snapshot has the format of a newer devcluster.',
     SNAPSHOT_INCOMPATIBLE: "A catalog entry can't use the snapshot's data, for example with its present version.",
-    DATA_NOT_SAVED:
-      "`down` couldn't save all data, so it has kept it for the next `up`. `down --yes` deletes it. A save fails if the disk is full, if the cluster's record is lost, or if data is unreadable, on a `path` or `mount` disk, on a node that has left, in an upstream agent's own `work_dir`, or another framework's.",
     NOTHING_TO_SAVE: 'No app has a persistent volume that a snapshot can cover.',
     NOTHING_TO_RESTORE: "None of the snapshot's apps is deployed.",
     VOLUMES_NOT_COVERED: "Some persistent volumes can't be copied, such as those on `path` and `mount` disks.",

@@ -6,5 +6,11 @@ import { adaptCommands } from './command-lines.ts';
  * @param up the command that creates the new cluster
  */
 export function adviseRecreation(up = adaptCommands('`devcluster up`')): string {
-  return adaptCommands`run \`devcluster down\`, which removes the apps and saves a snapshot of their data, and then ${up}. Deploy any apps that are missing, and bring the data back with \`devcluster snapshot restore NAME\`.`;
+  return [
+    adaptCommands('undo the change if you have made it, and run `devcluster up` and `devcluster snapshot save NAME`.'),
+    adaptCommands(
+      "Then run `devcluster down --delete-data`, which also deletes what snapshots lack: the trash, secrets without a source, and a worktree's own host folders and Docker volumes.",
+    ),
+    adaptCommands`Make the change, run ${up}, deploy any apps that are missing, and bring the data back with \`devcluster snapshot restore NAME\`.`,
+  ].join(' ');
 }

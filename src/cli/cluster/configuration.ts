@@ -6,7 +6,14 @@ type Flags = NonNullable<ConfigSources['flags']>;
 
 /** Where the configuration comes from: its file, variables and the command line. */
 export function configSources({ cwd, env, globals }: CommandContext, flags: Flags = {}): ConfigSources {
-  return { cwd, env, file: globals.config, flags: { name: globals.cluster, ...flags } };
+  return {
+    cwd,
+    env,
+    file: globals.config,
+    flags: { name: globals.cluster, ...flags },
+    keepsProjectCluster: async (location, own) =>
+      (await import('../../features/project/owner.ts')).keepsProjectCluster(env, location, own),
+  };
 }
 
 export function readConfiguration(context: CommandContext, flags: Flags = {}): Promise<ScopedConfig> {

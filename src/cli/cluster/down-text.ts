@@ -1,39 +1,40 @@
-// Words what `down` has removed, and the way back to the data that it has saved or kept.
+// Words what `down` has removed, and what it has kept.
 
 import { adaptCommands } from '#support/command-lines';
-import { DevclusterError, messageOf } from '#support/errors';
-import { formatByteSize } from '#support/text/byte-size';
+import { DevclusterError } from '#support/errors';
 import type { DaemonMismatch } from '../../cluster/daemon/mismatch.ts';
 import type { Removal } from '../../features/down/down.ts';
-import type { SavedData } from '../../features/snapshots/final-save.ts';
+import type { DataKind, FoundData } from '../../features/down/find-data.ts';
 
-interface Wording {
-  /** Whether another checkout uses the cluster. */
-  isShared?: boolean;
-  /** Selects the cluster in the advised commands, if the command line doesn't. */
-  option?: string;
+const dataNames: Record<DataKind, string> = {
+  volumes: 'its volumes',
+  trash: 'its trash',
+  mounts: 'its host folders and Docker volumes',
+  unknown: 'its data',
+};
+
+/** @param deletesData whether --delete-data is given */
+export function describeRemoval(removal: Removal, deletesData: boolean): string {
+  const { name, removed, wasKept, isKept, keptData, leftBehind } = removal;
+  if (leftBehind) return describePartialRemoval(leftBehind, isKept);
+  const sentences = [describeOutcome(removal)];
+  if (keptData) sentences.push(`Kept for the next \`up\`: ${listData(keptData)}.`);
+  else if (isKept && (removed || wasKept)) sentences.push('Its data is kept for the next `up`.');
+  else if (deletesData && removed && !removal.isUnconfirmed) sentences.push('Its data is deleted.');
+  if (removal.deletesWaitingSecrets) sentences.push(`The secrets that were kept for '${name}' are deleted.`);
+  return sentences.join(' ');
 }
 
-export function describeRemoval(removal: Removal, { isShared = false, option = '' }: Wording): string {
-  const { name, saved, keptSecrets = [], isDataKept } = removal;
-  const secrets = `${keptSecrets.length === 1 ? 'secret' : 'secrets'} ${keptSecrets.join(', ')}`;
-  const careful = adaptCommands`Another checkout uses it, so only \`devcluster down -c ${name} --yes\` deletes its data without a copy.`;
-  return [
-    describeOutcome(removal),
-    ...(isShared && (saved || isDataKept || keptSecrets.length > 0) ? [careful] : []),
-    ...(keptSecrets.length > 0 ? [`The next \`up\` gets the ${secrets} again.`] : []),
-    ...(removal.deletesKeptSecrets ? [`The secrets that were kept for '${name}' are deleted.`] : []),
-    ...(saved ? describeWayBack(saved, option) : []),
-  ].join('\n');
-}
-
-function describeOutcome({ name, removed, wasKept, isDataKept, saved, leftBehind, isUnconfirmed }: Removal): string {
+function describeOutcome({ name, removed, wasKept, isKept, isUnconfirmed }: Removal): string {
   if (isUnconfirmed) return `The cluster '${name}' is removed, except for anything that Docker has of it.`;
-  if (leftBehind) return describePartialRemoval(leftBehind, isDataKept);
-  if (!removed && !wasKept) return `There was no cluster '${name}'.`;
-  if (isDataKept) return `The cluster '${name}' is removed. Its data is kept for the next \`up\`.`;
-  if (!removed) return `The kept data of '${name}' is removed.`;
-  return `The cluster '${name}' is removed.${saved ? '' : ' Its data is deleted.'}`;
+  if (removed) return `The cluster '${name}' is removed.`;
+  if (!wasKept) return `There was no cluster '${name}'.`;
+  return isKept ? `The cluster '${name}' was down already.` : `The kept data of '${name}' is removed.`;
+}
+
+function listData({ kinds, secrets }: FoundData): string {
+  const secretNames = secrets.length > 0 ? [`the secret${secrets.length > 1 ? 's' : ''} ${secrets.join(', ')}`] : [];
+  return [...kinds.map((kind) => dataNames[kind]), ...secretNames].join(', ');
 }
 
 function describePartialRemoval({ cluster, recorded }: DaemonMismatch, keepsData: boolean): string {
@@ -42,35 +43,23 @@ function describePartialRemoval({ cluster, recorded }: DaemonMismatch, keepsData
     keepsData ? 'Its data is kept for the next `up`.' : 'Its record is gone.',
     `To remove what ${recorded.address} has of it:`,
     `  ${recorded.switchCommand}`,
-    adaptCommands`  devcluster down${keepsData ? ' --keep-data' : ' --yes'} -c ${cluster}`,
+    adaptCommands`  devcluster down${keepsData ? ' --keep-data' : ' --delete-data'} -c ${cluster}`,
   ].join('\n');
 }
 
-export function findFirstSnapshot({ snapshot, trashSnapshots }: SavedData): string {
-  return snapshot ?? trashSnapshots[0]!;
-}
-
-/** Each command has a line of its own, so that a narrow terminal doesn't break it. */
-export function describeWayBack(saved: SavedData, option: string): string[] {
-  const trashLine = adaptCommands`\`devcluster snapshot list${option}\` also shows the copies of its trash.`;
-  return [
-    `The data is saved (${formatByteSize(saved.bytes)}). To restore it${option ? ", run this in the project's folder" : ''}:`,
-    adaptCommands`  devcluster up${option}   # then deploy any apps that are missing`,
-    adaptCommands`  devcluster snapshot restore ${findFirstSnapshot(saved)}${option}`,
-    ...(saved.trashSnapshots.length > 0 ? [trashLine] : []),
-  ];
-}
-
-export function createUnsavedError({ name, failure }: Removal, wording: Wording): DevclusterError {
-  const { isShared, option = '' } = wording;
-  const [reason] = messageOf(failure?.cause).split('\n');
-  const message = `The data of '${name}' can't be saved, so it is kept for the next \`up\`.\n${reason}`;
-  return new DevclusterError('missing', 'DATA_NOT_SAVED', message, {
-    hint: [
-      adaptCommands`Remove that cause, and run \`devcluster down${option}\` again. \`devcluster up${option}\` brings the cluster back.`,
-      adaptCommands`\`devcluster down${isShared ? ` -c ${name}` : option} --yes\` deletes the data without a snapshot.`,
-    ].join('\n'),
-    details: { name },
-    cause: failure?.cause,
-  });
+/** @param option selects the clusters in the advised commands, if that is --all */
+export function createDataKeptError(names: readonly string[], option: string): DevclusterError {
+  const clusters = names.map((name) => `'${name}'`).join(', ');
+  return new DevclusterError(
+    'conflict',
+    'DATA_KEPT',
+    `The data of ${clusters} is kept, since --yes doesn't delete it`,
+    {
+      hint: [
+        'Say what you mean in place of --yes:',
+        adaptCommands`  devcluster down${option} --delete-data   # the next \`up\` starts empty`,
+        adaptCommands`  devcluster down${option} --keep-data     # the next \`up\` has the data`,
+      ].join('\n'),
+    },
+  );
 }

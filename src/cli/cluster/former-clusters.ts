@@ -1,12 +1,11 @@
 // A new `name` in devcluster.yml gives the project a new, empty cluster. This tells the user where the data is.
 
-import { basename, dirname } from 'node:path';
+import { basename } from 'node:path';
 import { adaptCommands } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
-import { toRealPath } from '#support/files/checkout';
 import { fallBackTo } from '#support/ignored-errors';
 import { formatShellLine } from '#support/processes/shell-quoting';
-import { isSetUpFrom, listOtherProjects } from '../../cluster/state/checkouts.ts';
+import { findOwnerFolder } from '../../cluster/state/checkouts.ts';
 import { type ClusterRecord, isPlanned } from '../../cluster/state/record.ts';
 import type { Scope } from '../../config/scope.ts';
 import { openSnapshotStore } from '../../features/snapshots/store.ts';
@@ -23,7 +22,7 @@ export async function findFormerClusters(
   context: ScopedContext,
   record: ClusterRecord | undefined,
 ): Promise<ClusterRecord[]> {
-  const { file, cluster, checkout, isClusterNamed } = context.scope;
+  const { file, projectFolder, cluster, checkout, isClusterNamed } = context.scope;
   const isNew = !record || (record.phase === 'creating' && !record.hasData);
   if (!isNew || file === undefined || checkout.worktree || isClusterNamed || context.env.DEVCLUSTER_NAME) return [];
   const names = await toClusterContext(context).records.names().catch(fallBackTo<string[]>([]));
@@ -32,7 +31,7 @@ export async function findFormerClusters(
     other.name !== cluster &&
     !(other.worktreeOf || other.owner || other.wasTemporary || other.isNameOverridden) &&
     basename(other.configFile ?? '') === basename(file) &&
-    isSetUpFrom(other, toRealPath(dirname(file)));
+    findOwnerFolder(other) === projectFolder;
   return records.filter(isPlanned).filter(isFormer);
 }
 
@@ -52,7 +51,7 @@ export async function warnOfFormerClusters(
 }
 
 async function describeFormerCluster(context: ScopedContext, former: ClusterRecord, isCreated: boolean) {
-  const { scope, env, cwd } = context;
+  const { scope, env } = context;
   const { name } = former;
   const store = openSnapshotStore(env, name);
   const snapshot = store.chooseName('renamed-');
@@ -62,13 +61,10 @@ async function describeFormerCluster(context: ScopedContext, former: ClusterReco
     ...(isCreated ? [] : [adaptCommands`devcluster down --keep-data -c ${name}`, adaptCommands('devcluster up')]),
     adaptCommands`devcluster snapshot restore --file ${formatShellLine([store.pathOf(snapshot)])}`,
   ];
-  const others = listOtherProjects(former, scope, cwd);
   return [
     `${basename(scope.file!)} has also set up the cluster '${name}', which still has its data. If its apps have persistent volumes, copy them to '${scope.cluster}' with:`,
     ...commands.map((line) => `  ${line}`),
-    others.length > 0
-      ? `'${name}' is also used from ${others.join(' and ')}, so don't remove it while it is needed there.`
-      : adaptCommands`To remove '${name}' with its data, run \`devcluster down -c ${name}\`.`,
+    adaptCommands`\`devcluster down -c ${name}\` stops it, and keeps its data.`,
   ].join('\n');
 }
 

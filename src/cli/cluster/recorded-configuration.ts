@@ -2,7 +2,6 @@ import { existsSync, realpathSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { valueOr } from '#support/errors';
 import { folderContains } from '#support/files/links';
-import { isOpenPipe } from '#support/files/text-file';
 import { isOpenWithoutConsent } from '../../cluster/list-in-force.ts';
 import { applyStoredOverrides } from '../../cluster/up/stored-overrides.ts';
 import { expandNodes } from '../../config/defaults.ts';
@@ -14,27 +13,13 @@ import { readRecordIfIntact } from './open-cluster.ts';
 
 /**
  * Loads the configuration of `up`. If the cluster came from a file and none is found here, the recorded settings take
- * the file's place, since the defaults would silently drop some, such as `network.blocked`. For that reason, it also
- * warns of what a file in another folder changes.
+ * the file's place, since the defaults would silently drop some, such as `network.blocked`.
  */
 export async function loadConfigOrRecorded(context: CommandContext, sources: ConfigSources): Promise<ScopedConfig> {
   const loaded = await loadConfig(sources);
   const record = await readRecordIfIntact(context, loaded.config.name);
   const file = record?.configFile;
-  if (!record || !file) return loaded;
-  if (loaded.file) {
-    const folders = [file, loaded.file].map((each) => valueOr(() => realpathSync(dirname(each)), undefined));
-    if (!folders[0] || folders[0] === folders[1] || [file, loaded.file].some(isOpenPipe)) return loaded;
-    // The paths of `apps` differ in every clone, and `up` refuses another runtime.
-    const changed = listChangedSettings(record.config, applyStoredOverrides(loaded, record)).filter(
-      (setting) => setting !== 'apps' && setting !== 'runtime',
-    );
-    if (changed.length > 0)
-      context.progress.warn(
-        `'${record.name}' got its settings from ${file}; ${loaded.file} changes ${changed.join(', ')}`,
-      );
-    return loaded;
-  }
+  if (!record || !file || loaded.file) return loaded;
   // Only a devcluster.yml is found from the folders below its own.
   const isOwnFolder = (folder: string, cwd: string) =>
     /^devcluster\.ya?ml$/.test(basename(file)) ? folderContains(folder, cwd) : folder === cwd;

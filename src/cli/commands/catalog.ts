@@ -25,7 +25,7 @@ import type { Destination } from '../../features/targets/destination.ts';
 import { isRestorable } from '../../features/trash/loss.ts';
 import { announceLosses } from '../../features/trash/notices.ts';
 import { runRemoval } from '../../features/trash/remove.ts';
-import { announceCluster } from '../cluster/wrong-cluster.ts';
+import { announceCluster } from '../cluster/owner.ts';
 import type { Context } from '../commands.ts';
 import { readDeployOptions, reportDeployments } from '../deploying/change-apps.ts';
 import { confirmOverwrite, confirmRemoval } from '../deploying/confirm-plan.ts';

@@ -30,7 +30,6 @@ import { type Destination, requireMesos } from '../../features/targets/destinati
 import { failIfClusterRemoved } from '../../features/targets/removed-cluster.ts';
 import { servicesOf } from '../../topology/services.ts';
 import { withScope } from '../cluster/configuration.ts';
-import { isScriptedInSecondClone } from '../cluster/wrong-cluster.ts';
 import type { Context } from '../commands.ts';
 import { confirmChange, openDestination } from '../deploying/destination.ts';
 import { brokenPipeExitCode, createPipeWriter, type PipeWriter } from '../terminal/pipe-writer.ts';
@@ -166,8 +165,7 @@ async function createJob(context: Context<'job'>, destination: Destination, env:
   const folder = folderOf(context, local);
   const job = await fetchAppJob({ ...destination, cluster }, toAbsoluteId(app), { ...request, cpus, mem, folder });
   await checkSecretsOfTasks(context, destination, job.app);
-  if (job.startsInFolder && !(await isScriptedInSecondClone(context, cluster.record)))
-    warnOfOtherCheckout(await withScope(context), local, 'The job runs from');
+  if (job.startsInFolder) warnOfOtherCheckout(await withScope(context), local, 'The job runs from');
   await warnOfJobsForeignEntries(context, { ...destination, cluster }, job);
   if (!context.globals.yes && !canPrompt(context))
     await assertNoOutsideDatabase(context, { ...destination, cluster }, job, [], '--yes runs the job all the same.');

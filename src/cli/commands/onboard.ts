@@ -248,7 +248,7 @@ async function formatNextCommands(context: Context<'onboard'>): Promise<string> 
       ? [adaptCommands('devcluster deploy'), "apply your changes to the project's apps"]
       : [adaptCommands('devcluster up'), 'apply your changes to devcluster.yml and its apps'],
     [adaptCommands('devcluster secret set NAME'), 'store a value that apps use as {{secret.NAME}}'],
-    [adaptCommands('devcluster down'), 'remove the cluster, after saving its data'],
+    [adaptCommands('devcluster down'), 'remove the cluster, and keep its data'],
   ];
   return formatTable(rows, context.output.style, '  ');
 }

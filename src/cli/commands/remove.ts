@@ -11,7 +11,7 @@ import { announceLosses } from '../../features/trash/notices.ts';
 import { planRemovalBatches } from '../../features/trash/removal-batches.ts';
 import { type RemovalRequest, runRemoval } from '../../features/trash/remove.ts';
 import { openStopRecords } from '../../features/versions/stop-records.ts';
-import { announceCluster } from '../cluster/wrong-cluster.ts';
+import { announceCluster } from '../cluster/owner.ts';
 import type { Context } from '../commands.ts';
 import { changeApps } from '../deploying/change-apps.ts';
 import { openDestination } from '../deploying/destination.ts';

@@ -13,7 +13,7 @@ import {
 } from '../../features/secrets/configured.ts';
 import { parseDotenv } from '../../features/secrets/dotenv.ts';
 import type { CliCluster } from '../cluster/open-cluster.ts';
-import { announceCluster } from '../cluster/wrong-cluster.ts';
+import { announceCluster } from '../cluster/owner.ts';
 import type { Context } from '../commands.ts';
 import { type GivenSecrets, openGivenSecrets } from '../deploying/given-secrets.ts';
 import { formatTable } from '../terminal/table.ts';

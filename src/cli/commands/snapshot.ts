@@ -21,7 +21,7 @@ import {
 import { createClusterDestination } from '../../features/targets/destination.ts';
 import { withScope } from '../cluster/configuration.ts';
 import { openCluster, resolveProjectName } from '../cluster/open-cluster.ts';
-import { announceCluster } from '../cluster/wrong-cluster.ts';
+import { announceCluster } from '../cluster/owner.ts';
 import type { Context } from '../commands.ts';
 import { readDeployOptions } from '../deploying/change-apps.ts';
 import { formatTable } from '../terminal/table.ts';

@@ -21,7 +21,7 @@ import { restoreRemoval } from '../../features/trash/restore.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import { hasMovedUpstreamAgent, hasSidecar, runsUpstream } from '../../topology/services.ts';
 import { openCluster } from '../cluster/open-cluster.ts';
-import { announceCluster } from '../cluster/wrong-cluster.ts';
+import { announceCluster } from '../cluster/owner.ts';
 import type { Context } from '../commands.ts';
 import { readDeployOptions } from '../deploying/change-apps.ts';
 import { formatTable } from '../terminal/table.ts';

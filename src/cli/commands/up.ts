@@ -10,13 +10,11 @@ import type { Diagnosis } from '../../features/diagnosis/diagnose.ts';
 import { type BringUpOptions, type BringUpResult, bringUp } from '../../features/project/up.ts';
 import { createClusterDestination } from '../../features/targets/destination.ts';
 import { configSources } from '../cluster/configuration.ts';
-import { shouldWaitForCtrlC } from '../cluster/countdown.ts';
 import { findFormerClusters, warnOfFormerClusters } from '../cluster/former-clusters.ts';
 import { readRecordIfIntact, toClusterContext } from '../cluster/open-cluster.ts';
-import { assertSameRepository, identifyProject } from '../cluster/other-repository.ts';
 import { warnOfOutdatedApps } from '../cluster/outdated-apps.ts';
+import { assertOwnCluster, claimCluster } from '../cluster/owner.ts';
 import { loadConfigOrRecorded } from '../cluster/recorded-configuration.ts';
-import { waitBeforeChangingOtherProject, warnOfOtherProject } from '../cluster/wrong-cluster.ts';
 import type { Context } from '../commands.ts';
 import { settingValues } from '../table/setting-options.ts';
 
@@ -47,16 +45,15 @@ export async function startAndReport(command: Context<'up'>, stepOptions: StepOp
   const { scope } = loaded;
   const context = { ...command, scope };
   const record = await readRecordIfIntact(context, scope.cluster);
-  const conflict = await warnOfOtherProject(context, scope, record);
-  if (conflict && shouldWaitForCtrlC(context)) await waitBeforeChangingOtherProject(context, conflict);
+  await assertOwnCluster(context, scope, record);
   const formerClusters = await findFormerClusters(context, record);
   const result = await bringUp(context, {
     ...toBringUpOptions(context, loaded),
     selection,
     firstAttempt,
     async claim(latest) {
-      await assertSameRepository(context, scope, latest);
-      return identifyProject(scope);
+      await assertOwnCluster(context, scope, latest);
+      return claimCluster(context, scope, latest);
     },
   }).catch(async (error: unknown) => {
     await warnOfFormerClusters(context, formerClusters, error);

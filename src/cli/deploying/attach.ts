@@ -7,8 +7,7 @@ import { inspectCluster } from '../../cluster/status.ts';
 import { settingRows } from '../../config/settings.ts';
 import { resolveScope } from '../cluster/configuration.ts';
 import { type CliCluster, openCluster } from '../cluster/open-cluster.ts';
-import { claimFreeCluster } from '../cluster/other-repository.ts';
-import { warnOfOtherProject } from '../cluster/wrong-cluster.ts';
+import { assertOwnCluster, claimVacantCluster } from '../cluster/owner.ts';
 import type { Context } from '../commands.ts';
 import { settingValues } from '../table/setting-options.ts';
 import { deployEdits } from './deploy-edits.ts';
@@ -21,8 +20,8 @@ export async function attachToCluster(
   const cluster = await openCluster(context);
   const { record, runtime, plan } = cluster;
   const scope = await resolveScope(context);
-  await warnOfOtherProject(context, scope, record);
-  await claimFreeCluster(context, scope, record);
+  await assertOwnCluster(context, scope, record);
+  await claimVacantCluster(context, scope, record);
   if (record.phase === 'stopped')
     throw new DevclusterError('missing', 'CLUSTER_STOPPED', `The cluster '${plan.name}' is stopped`, {
       hint: adaptCommands('Run `devcluster start` first.'),

@@ -6,12 +6,12 @@ import type { SecretStore } from '../../cluster/data/secret-store.ts';
 import { assertOwnStateFolder } from '../../cluster/state/record.ts';
 import type { ScopedConfig } from '../../config/load.ts';
 import { openHandover } from '../../features/down/handover.ts';
+import { identifyProject } from '../../features/project/owner.ts';
 import { openSecretStore } from '../../features/secrets/cluster-secrets.ts';
 import type { SecretSources } from '../../features/secrets/configured.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import { readConfiguration } from '../cluster/configuration.ts';
 import { type CliCluster, openCluster, readRecordIfIntact } from '../cluster/open-cluster.ts';
-import { identifyProject } from '../cluster/other-repository.ts';
 import type { CommandContext } from '../table/spec.ts';
 import { readSecretSources } from './destination.ts';
 
@@ -51,8 +51,8 @@ async function openStoreOfNextUp(context: CommandContext, { scope }: ScopedConfi
     async set(name, value, origin) {
       await assertOwnStateFolder(statePaths(context.env));
       // The owner is recorded, so that another project of the same name doesn't get the value.
-      const owner = { projectFolder: scope.projectFolder, repository: identifyProject(scope) };
-      await handover.write({ ...owner, ...handover.read() });
+      const earlier = handover.read();
+      await handover.write({ ...earlier, ...(earlier.projectFolder === undefined && identifyProject(scope)) });
       await handover.secrets.set(name, value, origin);
     },
   };

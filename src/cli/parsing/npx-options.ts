@@ -16,8 +16,13 @@ import type { CommandContext, CommandSpec } from '../table/spec.ts';
 /** These commands do the same whichever cluster or configuration is selected. */
 const commandsWithoutCluster = ['list', 'prune', 'target', 'completion', 'version'];
 
-/** Without one of these options, a command deletes data or changes what it wasn't meant to change. */
-const protectiveOptions = { 'keep-data': 'keepData', 'dry-run': 'dryRun', target: 'target' };
+/** Without one of these options, a command keeps or changes other things than it was meant to. */
+const protectiveOptions = {
+  'keep-data': 'keepData',
+  'delete-data': 'deleteData',
+  'dry-run': 'dryRun',
+  target: 'target',
+};
 
 /** @throws DevclusterError usage if npx has started this process, and kept an option that changes what it does */
 export async function assertNoOptionKeptByNpx(context: CommandContext, command: CommandSpec): Promise<void> {

@@ -58,7 +58,7 @@ export const globalOptions: readonly OptionSpec[] = [
   { flags: '-q, --quiet', summary: 'no progress on stderr' },
   { flags: '-v, --verbose', summary: 'more detail on stderr' },
   { flags: '--no-color', summary: 'no colours' },
-  { flags: '-y, --yes', summary: 'answer yes to all questions; `down` then deletes the data' },
+  { flags: '-y, --yes', summary: 'answer yes to all questions' },
 ];
 
 /**

@@ -112,7 +112,7 @@ function suggestCommands({ record, outcome }: UpResult, deployedApp: string | un
       ? [suggestAppCommand(outcome, deployedApp)]
       : [adaptCommands('  devcluster status'), adaptCommands('  devcluster logs -f')]),
     adaptCommands`  eval "$(devcluster env)"`,
-    adaptCommands('  devcluster down  # saves its data first'),
+    adaptCommands('  devcluster down  # keeps its data'),
   ];
 }
 

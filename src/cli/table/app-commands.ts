@@ -201,7 +201,6 @@ export const appCommands = [
     group: 'apps',
     summary: 'run a command in a task or on a node',
     actsOnCluster: true,
-    relaysStderr: true,
     arguments: [
       {
         name: 'part',
@@ -219,7 +218,6 @@ export const appCommands = [
     summary: 'run a command once on the cluster, such as a migration',
     actsOnCluster: true,
     startsTasks: true,
-    relaysStderr: true,
     arguments: [
       { name: 'action', summary: 'what to do', required: true, choices: ['run'] },
       { name: 'command', summary: 'the command and its arguments, after --', variadic: true },

@@ -8,7 +8,7 @@ export const setupCommands = [
     group: 'setup',
     summary: 'set up everything, step by step',
     actsOnCluster: true,
-    defersOwnerWarning: true,
+    defersOwnerCheck: true,
     options: [
       {
         flags: '--images',

@@ -63,14 +63,12 @@ export interface CommandSpec {
   group: CommandGroup;
   summary: string;
   /**
-   * Whether the command changes or runs something on the selected cluster, or else the actions that do. It then warns
-   * or refuses if that cluster is another project's. `run`, `prune` and `images` don't act on the selected cluster.
+   * Whether the command changes or runs something on the selected cluster, or else the actions that do. It is then
+   * refused if that cluster is another project's. `run`, `prune` and `images` don't act on the selected cluster.
    */
   actsOnCluster: boolean | readonly string[];
-  /** Whether the command calls `warnOfOtherProject` itself, once it has chosen its cluster. */
-  defersOwnerWarning?: boolean;
-  /** Whether stderr is that of the user's command. If it is captured, the warning about a second clone stays out of it. */
-  relaysStderr?: boolean;
+  /** Whether the command calls `assertOwnCluster` itself, once it has chosen its cluster. */
+  defersOwnerCheck?: boolean;
   /**
    * Whether the command starts tasks, or else the actions that do. It is then refused while the cluster lacks the file's
    * `network.allowed`. Commands that apply the file themselves, such as `up`, don't count.

@@ -83,7 +83,7 @@ async function judgeCluster(
   return { name, why, data, identity: { recordId: record?.id, endedTest } };
 }
 
-/** Without a record, `down` can't save a snapshot. It then keeps the data, and removes a record that would stop `up`. */
+/** `down` removes a damaged record, which would stop `up`. */
 function describeRecoverableCluster(name: string, { why, record, isDamaged }: OrphanReason): string {
   return [
     `'${name}' has data, so it is left alone, although ${why}.`,
@@ -91,8 +91,8 @@ function describeRecoverableCluster(name: string, { why, record, isDamaged }: Or
       ? adaptCommands`  devcluster down -c ${name}   # keeps the data for the next \`up\``
       : adaptCommands`  devcluster up -c ${name}   # brings it back`,
     record
-      ? adaptCommands`  devcluster down -c ${name}   # saves the data, and removes it`
-      : adaptCommands`  devcluster down -c ${name} --yes   # deletes it with its data`,
+      ? adaptCommands`  devcluster down -c ${name}   # stops it, and keeps the data`
+      : adaptCommands`  devcluster down -c ${name} --delete-data   # deletes it with its data`,
   ].join('\n');
 }
 

@@ -17,12 +17,12 @@ export interface RemovedWorktree {
 export async function findRemovedWorktrees(records: RecordStore): Promise<RemovedWorktree[]> {
   const inspect = async (name: string): Promise<RemovedWorktree[]> => {
     // The search for orphans reports records that can't be read.
-    const { worktree } = (await records.read(name).catch(fallBackTo(undefined))) ?? {};
-    return worktree && !locateWorktree(worktree) ? [{ name, folder: worktree.folder }] : [];
+    const { worktree, worktreeOf } = (await records.read(name).catch(fallBackTo(undefined))) ?? {};
+    return worktreeOf && worktree && !locateWorktree(worktree) ? [{ name, folder: worktree.folder }] : [];
   };
   return (await Promise.all((await records.names()).map(inspect))).flat();
 }
 
 export function describeRemovedWorktree({ name, folder }: RemovedWorktree): string {
-  return adaptCommands`${name}: its worktree ${folder} is gone; \`devcluster down -c ${name}\` removes the cluster.`;
+  return adaptCommands`${name}: its worktree ${folder} is gone; \`devcluster down -c ${name} --delete-data\` deletes the cluster with its data.`;
 }

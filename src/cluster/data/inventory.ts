@@ -41,10 +41,10 @@ export async function readClusterData(cluster: OpenCluster, options: ReadOptions
   return { nodes, removedNodes };
 }
 
-/** Reads every place that the cluster's removal deletes, with the sizes of the volumes. */
+/** Reads every place that the cluster's removal deletes. */
 export async function readDataToDelete(cluster: OpenCluster, options: ReadOptions): Promise<ClusterData> {
   const [data, unrecordedNodes] = await Promise.all([
-    readClusterData(cluster, { ...options, measures: true, searchesFolders: true }),
+    readClusterData(cluster, { ...options, searchesFolders: true }),
     readUnrecordedNodes(cluster, options),
   ]);
   return { ...data, unrecordedNodes };
@@ -102,7 +102,7 @@ export async function readNodes(
     const isRunning = units.some((unit) => unit.node === node && unit.state === 'running' && !unit.partitioned);
     const content = isRunning ? await agent.list(options) : undefined;
     const listed = content?.volumes.isKnown && content.trash.isKnown ? { node, ...content } : undefined;
-    // The disk of a node with data is searched when it is copied.
+    // A node that is known to have data needs no search.
     if (listed && (!options.searchesFolders || mayHaveVolumes([listed], mayGetFiles))) return listed;
     const disk = agent.openDisk();
     const found = { node, ...(await disk.list(options).finally(disk.close)) };
@@ -136,7 +136,7 @@ function listRemovedNames({ removedNodeAllocations = [], removedNodeVolumes = {}
  */
 export async function readLocalNodes(
   { name, config }: { name: string; config?: ClusterConfig | undefined },
-  { paths, signal }: ReadOptions,
+  { paths }: ReadOptions,
   isSelected: (node: string, agentDir: string) => boolean = () => true,
 ): Promise<NodeData[]> {
   const cluster = paths.cluster(name);
@@ -148,7 +148,7 @@ export async function readLocalNodes(
       .filter((agentDir) => isSelected(node, agentDir))
       .map(async (agentDir) => ({
         node,
-        ...(await readAgentFolder(openLocalFolder(agentDir, signal), { hasJournal: true, isLocal: true })),
+        ...(await readAgentFolder(openLocalFolder(agentDir), { hasJournal: true, isLocal: true })),
       }));
   };
   try {

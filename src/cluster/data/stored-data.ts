@@ -52,11 +52,6 @@ export function listNodesWithData({ nodes }: ClusterData): string[] {
   return nodes.filter((each) => mayHaveVolumes([each]) || mayHaveTrash([each])).map(({ node }) => node);
 }
 
-/** Whether removing a cluster may delete the files of a volume, or data in the trash. */
-export function mayHaveData(data: ClusterData, matches = mayGetFiles): boolean {
-  return mayHaveVolumes(data.nodes, matches) || mayHaveTrash(data.nodes) || hasDataOutsideNodes(data);
-}
-
 export function hasDataOutsideNodes({ removedNodes, unrecordedNodes = [] }: ClusterData): boolean {
   return removedNodes.length > 0 || unrecordedNodes.length > 0;
 }

@@ -100,7 +100,7 @@ function findCause(failure: ReadinessFailure, knownCause: ReturnType<typeof find
   }
   if (/ENOSPC|no space left/.test(reason)) return diskFullCause();
   if (reason.includes(rejectedDataMarker)) {
-    const hint = adaptCommands`Do what the reason says, then ${describeNextStart()}. \`devcluster down\` is no repair: it removes all apps and data from the cluster.`;
+    const hint = adaptCommands`Do what the reason says, then ${describeNextStart()}.`;
     return { kind: 'missing', code: 'DATA_DAMAGED', hint } as const;
   }
   return generalCause(failure);

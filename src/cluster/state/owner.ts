@@ -59,7 +59,7 @@ export function assertSameOwner(
 ): void {
   if (!owner || !existingCluster || existingCluster.owner?.id === owner.id) return;
   throw new DevclusterError('conflict', 'CLUSTER_EXISTS', `There is already a cluster '${existingCluster.name}'`, {
-    hint: adaptCommands`A test cluster needs a unique name: leave the name out, or choose another. \`devcluster down -c ${existingCluster.name}\` would remove that cluster with its data.`,
+    hint: adaptCommands`A test cluster needs a unique name: leave the name out, or choose another. \`devcluster down -c ${existingCluster.name}\` removes that cluster, unless it has data.`,
     details: { cluster: existingCluster.name },
   });
 }

@@ -46,8 +46,10 @@ export interface ClusterRecord extends Stamped {
   configFolder?: string | undefined;
   /** The configuration file. Its patches also apply to deployments from other folders. */
   configFile?: string | undefined;
-  /** Every `configFolder` and `nestedWorktree` that the cluster has had. Read these fields with `checkouts.ts`. */
+  /** Every `configFolder` and `nestedWorktree` that the cluster has had, in which its tasks may have left files. */
   configFolders?: readonly string[] | undefined;
+  /** The real path of the project folder that the cluster belongs to. Read it with `findOwnerFolder`. */
+  projectFolder?: string | undefined;
   /** The repository that the cluster belongs to. A record of 0.14.0 or earlier lacks it. */
   repository?: Repository | undefined;
   /** Is set as long as every `up` has had the cluster's name from -c or DEVCLUSTER_NAME, in place of its project's own. */
@@ -56,15 +58,13 @@ export interface ClusterRecord extends Stamped {
   nestedWorktree?: string | undefined;
   /** The name of the main checkout's cluster, if this one is a linked worktree's own. */
   worktreeOf?: string;
-  /** Where that worktree was at its last `up`. */
+  /** The linked worktree that has `projectFolder`, where it was then. */
   worktree?: RecordedWorktree | undefined;
   /**
    * Is set if a worktree's cluster has its own host folders and Docker volumes in place of those that its apps write to.
    * One that 0.15.0 or earlier has created lacks it, since its data is in the shared ones.
    */
   hasOwnMounts?: true | undefined;
-  /** The other linked worktrees in which `up` has run, so that they are found after a move. */
-  sharingWorktrees?: readonly RecordedWorktree[] | undefined;
   /** Settings from flags and variables, so that a plain `up` keeps them. */
   overrides?: RawConfig;
   /** Is set if the latest `up` has opened the cluster only because of DEVCLUSTER_ALLOWED, which no later one remembers. */
@@ -91,7 +91,7 @@ export interface ClusterRecord extends Stamped {
   outdatedUnits?: readonly string[];
   /** Is set in the phase `creating` if the cluster has data from before, which a failed `up` must not remove. */
   hasData?: boolean;
-  /** Is set in the phase `kept` once `down` has saved the data, and may have deleted a part. `up` deletes the rest. */
+  /** Is set if the `down` of 0.15.0 or earlier has saved the data, and may have deleted a part. `up` deletes the rest. */
   isSavedForRemoval?: true;
   /** The owner of a temporary cluster, which is removed when its owner ends. */
   owner?: ClusterOwner;
@@ -218,7 +218,7 @@ function recordDamagedError(name: string, file: string, why: string): Devcluster
     'RECORD_DAMAGED',
     `The record of '${name}' can't be read: ${why} (${file})`,
     {
-      hint: adaptCommands`Restore that file from a backup if there is one. \`devcluster down -c ${name} --yes\` removes the cluster with all of its data.`,
+      hint: adaptCommands`Restore that file from a backup if there is one. \`devcluster down -c ${name} --delete-data\` removes the cluster with all of its data.`,
     },
   );
 }

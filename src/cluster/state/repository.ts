@@ -6,6 +6,8 @@ export interface Repository {
   folder: string;
   /** The main checkout's folder, which the remotes of local clones name. */
   mainFolder: string;
+  /** The path of the project's folder in the checkout. */
+  path: string;
   /** The inode and birth time of git's folder or, outside git, of the project's. A move keeps them. */
   id: string;
   isVersioned: boolean;

@@ -1,5 +1,5 @@
-// The journal of a running `snapshot save`, `snapshot restore` or `trash restore`. It is written before each step that a
-// kill would leave unfinished, and only by the holder of the cluster's lock.
+// The journal of a running `snapshot save`, `snapshot restore` or `trash restore`, or of a `down` that has stopped apps.
+// It is written before each step that a kill would leave unfinished, and only by the holder of the cluster's lock.
 import { rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { valueOr } from '#support/errors';
@@ -9,7 +9,7 @@ import type { StatePaths } from '../../runtime/paths.ts';
 import { toStateFolderError } from './record.ts';
 
 export interface Journal {
-  command: 'save' | 'restore';
+  command: 'save' | 'restore' | 'down';
   /** The apps that the command stops. */
   apps: JournalApp[];
   /** The file that a save is writing. */
@@ -108,7 +108,7 @@ export function removePartialSnapshot(paths: StatePaths, cluster: string): void 
 }
 
 export function nameCommand({ command, removal }: Journal): string {
-  return `${removal ? 'trash' : 'snapshot'} ${command}`;
+  return command === 'down' ? command : `${removal ? 'trash' : 'snapshot'} ${command}`;
 }
 
 /** Whether an app is as the command has left it. An app that somebody has changed since is left alone. */

@@ -12,6 +12,7 @@ import type { Allocation, NodeAllocation } from '../../topology/types.ts';
 import { withCredentials } from '../access/credentials.ts';
 import { reportMissingParts, reportSubnetChange } from '../nodes/missing-parts.ts';
 import { removeKeepingData } from '../nodes/stop-nodes.ts';
+import { formatOwnerMark, type Ownership } from '../state/checkouts.ts';
 import { type ClusterRecord, isPlanned } from '../state/record.ts';
 import { closeToOtherUsers } from './close-cluster.ts';
 import { canFallBack } from './docker-fallback.ts';
@@ -118,12 +119,12 @@ function findRemovedNodeAllocations(record: ClusterRecord, current: Allocation):
 export function buildAllocationRequest(
   config: ClusterConfig,
   engine: Engine,
-  { gate, repository }: Pick<ClusterRecord, 'gate' | 'repository'> = {},
+  { gate, ...ownership }: Pick<ClusterRecord, 'gate'> & Ownership = {},
 ): AllocationRequest {
   const upstreamComponents = listUpstreamComponents(config, engine);
   return {
     cluster: config.name,
-    repository: JSON.stringify(repository),
+    repository: formatOwnerMark(ownership),
     nodes: config.nodes.map(({ name, control, taskPorts }) => ({
       name,
       control,

@@ -23,7 +23,7 @@ export function createEarlierLocalNodesError(config: ClusterConfig): DevclusterE
   return new DevclusterError('conflict', 'CLUSTER_DIFFERS', message, {
     hint: [
       `To continue with its data, use ${formatRuntimeOption('process')}${condition}. A snapshot can then move the data to Docker.`,
-      adaptCommands`To delete it, run \`devcluster down -c ${name} --yes\`.`,
+      adaptCommands`To delete it, run \`devcluster down -c ${name} --delete-data\`.`,
     ].join('\n'),
     details: { cluster: name },
   });

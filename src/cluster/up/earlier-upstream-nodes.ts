@@ -39,7 +39,7 @@ export function createEarlierUpstreamNodesError({ name, components }: ClusterCon
   return new DevclusterError('conflict', 'CLUSTER_DIFFERS', message, {
     hint: [
       `To continue with its data, use ${formatEngineOption('mesos')}${condition}.`,
-      adaptCommands`To delete it, run \`devcluster down -c ${name} --yes\`.`,
+      adaptCommands`To delete it, run \`devcluster down -c ${name} --delete-data\`.`,
     ].join('\n'),
     details: { cluster: name },
   });

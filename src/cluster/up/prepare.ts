@@ -16,7 +16,7 @@ import { assertNoOtherJob } from '../daemon/other-job.ts';
 import { loadDockerFeatures } from '../docker-features.ts';
 import { readRecordAfterRemoval } from '../down.ts';
 import { assertSeedIsSupported } from '../nodes/determinism.ts';
-import { recordCheckout } from '../state/checkouts.ts';
+import { pickOwnership, recordCheckout } from '../state/checkouts.ts';
 import { assertSameOwner } from '../state/owner.ts';
 import { type ClusterRecord, isPlanned, newRecord, type RegisteredAgents } from '../state/record.ts';
 import { findRegisteredAgents } from './agent-flags.ts';
@@ -52,7 +52,7 @@ export async function prepareRun(context: ClusterContext, options: UpOptions): P
   const daemonMismatch = await assertInCurrentDaemon(context, storedRecord);
 
   const config = applyStoredOverrides(loaded, storedRecord);
-  // In the phase `kept`, only the data of `down --keep-data` is left, so the cluster is created anew around that data.
+  // In the phase `kept`, only the data that `down` has kept is left, so the cluster is created anew around that data.
   const keptRecord = storedRecord?.phase === 'kept' ? storedRecord : undefined;
   const previous = keptRecord ? undefined : storedRecord;
   if (isPlanned(previous)) await connectToCluster(context, previous);
@@ -70,8 +70,8 @@ export async function prepareRun(context: ClusterContext, options: UpOptions): P
     registeredAgents,
     gate: previous?.gate ?? chooseGate({ ...base, config }, keptRecord),
     ...checkout,
-    hasOwnMounts: storedRecord ? storedRecord.hasOwnMounts : checkout.worktreeOf ? true : undefined,
-    repository: claimant ?? (storedRecord ?? base).repository,
+    hasOwnMounts: storedRecord ? storedRecord.hasOwnMounts : checkout.worktreeOf !== undefined || undefined,
+    ...(claimant ?? pickOwnership(storedRecord ?? base)),
     overrides: { ...storedRecord?.overrides, ...loaded.overrides },
     isOpenedByVariable: loaded.isOpenedByVariable,
     ...(owner && { owner }),
@@ -121,7 +121,7 @@ async function validateChange(stored: ClusterRecord, config: ClusterConfig): Pro
   }
 }
 
-/** @param kept the record that `down --keep-data` left; the new cluster takes over its addresses and ports */
+/** @param kept the record that `down` left; the new cluster takes over its addresses and ports */
 async function createInitialRecord(
   context: ClusterContext,
   config: ClusterConfig,
@@ -138,7 +138,7 @@ async function createInitialRecord(
   const record = newRecord({ name: config.name, runtime, engine, config });
   if (!kept) await assertMayUseDaemon(context, record, loaded);
   if (kept || (await hasDataWithoutRecord(context, record))) record.hasData = true;
-  if (record.hasData && !kept) record.repository = await adoptLeftData(context, record, options);
+  if (record.hasData && !kept) Object.assign(record, await adoptLeftData(context, record, options));
   if (runtime === 'docker') {
     const { daemons } = await loadDockerFeatures(context);
     if (daemons.remote) context.progress.note(`Docker is on another machine, at ${daemons.current.address}`);

@@ -2,6 +2,7 @@ import type { LoadedConfig } from '../../config/load.ts';
 import type { PullPolicy } from '../../runtime/types.ts';
 import type { ClusterContext } from '../context.ts';
 import type { DaemonMismatch } from '../daemon/mismatch.ts';
+import type { Ownership } from '../state/checkouts.ts';
 import type { ClusterOwner } from '../state/owner.ts';
 import type { ClusterRecord } from '../state/record.ts';
 import type { RuntimeNeeds } from './choose-runtime.ts';
@@ -20,10 +21,10 @@ export interface UpOptions {
   /** Whether the owner's cluster must stop, and may be removed by the next job, if this job's container is killed. */
   endsWithJob?: boolean;
   /**
-   * Returns the repository that the cluster is to belong to, or refuses the command. It is called with the lock held, since
-   * another command may have created the cluster in the meantime.
+   * Returns the cluster's new owner, if any, or refuses the command. It is called with the lock held, since another command
+   * may have created the cluster in the meantime.
    */
-  claim?: (record: ClusterRecord | undefined) => Promise<ClusterRecord['repository']>;
+  claim?: (record: ClusterRecord | undefined) => Promise<Ownership | undefined>;
   /** Is called when a new cluster's record and folder exist, before anything is started. */
   onRecordCreated?: () => void;
   /** Is only called if `auto` chooses a new cluster's runtime. */

@@ -67,17 +67,6 @@ export function isUnversioned(error: unknown, folder: string): boolean {
   );
 }
 
-/** Whether two folders have the same path in checkouts whose recent histories share a commit. */
-export async function isSameProject(folder: string, otherFolder: string): Promise<boolean> {
-  const runInBoth = (...args: string[]) =>
-    Promise.all([folder, otherFolder].map((each) => gitIn(each)(args).then(String, fallBackTo(''))));
-  const [[path, otherPath], [commits = '', otherCommits = '']] = await Promise.all([
-    runInBoth('rev-parse', '--show-prefix'),
-    runInBoth('rev-list', '--max-count=1000', 'HEAD', '--'),
-  ]);
-  return path === otherPath && commits.split('\n').some((commit) => commit !== '' && otherCommits.includes(commit));
-}
-
 /** Whether a file has no uncommitted change, and a commit has changed it since this one. It is undefined if HEAD lacks it. */
 export async function isCommittedSince(file: string, commit: string): Promise<boolean | undefined> {
   const realFile = await realpath(file).catch(fallBackTo(file));

@@ -1,8 +1,8 @@
 // Reads what identifies the repository around a folder.
 import { statSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { valueOr } from '#support/errors';
-import { findCheckout } from '#support/files/checkout';
+import { findCheckout, toRealPath } from '#support/files/checkout';
 import type { Repository } from '../../cluster/state/repository.ts';
 import { readGitSync } from './run-git.ts';
 
@@ -13,7 +13,7 @@ export function locateRepository(start: string): Omit<Repository, 'remotes' | 'c
   const gitFolder = worktree ? dirname(dirname(worktree.gitDir)) : join(folder, '.git');
   const stats = valueOr(() => statSync(isVersioned ? gitFolder : folder), undefined);
   const id = stats ? `${stats.ino} ${stats.birthtimeMs}` : '';
-  return { folder, mainFolder: omitGitEnding(gitFolder), id, isVersioned };
+  return { folder, mainFolder: omitGitEnding(gitFolder), path: relative(folder, toRealPath(start)), id, isVersioned };
 }
 
 export function readRepository(start: string): Repository {

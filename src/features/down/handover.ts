@@ -1,5 +1,5 @@
-// What `down` hands over to the next `up` of a cluster: the secrets that have no other copy, and the name of its snapshot.
-// `secret set` adds to it while there is no cluster.
+// What waits for the next `up` of a cluster that doesn't exist: the secrets of `secret set`. The `down` of 0.15.0 and
+// earlier has also left a cluster's secrets here, and the name of its snapshot.
 // The folder lies outside the cluster's own, so that nothing takes it for a cluster, and a failed `up` leaves it.
 
 import { existsSync, readFileSync } from 'node:fs';
@@ -9,16 +9,12 @@ import { listFolderIfExists, makeFolder, removeEmptyFolders, writeFileAtomic } f
 import { removeTree } from '#support/files/remove-tree';
 import type { Variables } from '#support/processes/variables';
 import { createSecretStore, type SecretStore } from '../../cluster/data/secret-store.ts';
-import type { Repository } from '../../cluster/state/repository.ts';
+import type { Ownership } from '../../cluster/state/checkouts.ts';
+import { upgradeHandover } from '../../compatibility/project-folder.ts';
 import { checkClusterName, clusterNamePattern } from '../../config/names.ts';
 import { statePaths } from '../../runtime/paths.ts';
 
-interface HandoverInfo {
-  /** The project that the cluster belonged to. */
-  projectFolder?: string | undefined;
-  /** All checkouts that used it, as in its record. */
-  configFolders?: readonly string[] | undefined;
-  repository?: Repository | undefined;
+interface HandoverInfo extends Ownership {
   snapshot?: string | undefined;
 }
 
@@ -37,7 +33,7 @@ export function openHandover(env: Variables, cluster: string): Handover {
   return {
     secrets: createSecretStore(join(folder, 'secrets')),
     exists: () => existsSync(folder),
-    read: () => valueOr(() => JSON.parse(readFileSync(file, 'utf8')) as HandoverInfo, {}),
+    read: () => valueOr(() => upgradeHandover(JSON.parse(readFileSync(file, 'utf8')) as HandoverInfo), {}),
     async write(info) {
       await makeFolder(folder, 0o700);
       await writeFileAtomic(file, JSON.stringify(info));

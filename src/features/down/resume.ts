@@ -1,4 +1,4 @@
-// Gives a new cluster what an earlier `down` has kept of it.
+// Gives a new cluster what its handover has, and names the snapshot that the `down` of an earlier release has left.
 
 import { adaptCommands, verbatim } from '#support/command-lines';
 import { valueOr } from '#support/errors';

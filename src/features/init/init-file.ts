@@ -9,9 +9,6 @@ export const lenientSetting = 'strict: false # only warns of what Marathon 1.11 
 export const isolateComment =
   '# In Docker, apps reach only the outside hosts that `network.allowed` lists. Local processes can reach production.';
 
-/** Each worktree's cluster needs its own memory and data, so `init` leaves the choice to the user. */
-export const worktreesComment = '# worktrees: separate # gives each linked git worktree its own cluster';
-
 /**
  * Returns the text of a new devcluster.yml, with a comment for every setting. Default values are commented out, because
  * they would otherwise also apply to `run`, which has other defaults.
@@ -22,7 +19,6 @@ export function formatInitFile(chosen: InitSettings): string {
   return `# The cluster of this folder; \`devcluster up\` makes it. Every key may be left out.
 version: 1
 name: ${chosen.name}
-${worktreesComment}
 
 # How many nodes; or a list of them, each with name, cpus, mem, disk, attributes, ports.
 ${line('nodes')}

@@ -16,7 +16,7 @@ import type { DefinitionText } from '../definitions/parse.ts';
 import { shellVariableOf } from '../definitions/variables.ts';
 import { listReplacedVariables } from '../loading/read.ts';
 import { formatInline } from '../preflight/findings.ts';
-import { type InitSettings, isolateComment, lenientSetting, worktreesComment } from './init-file.ts';
+import { type InitSettings, isolateComment, lenientSetting } from './init-file.ts';
 import { applyProposals } from './init-proposals.ts';
 import { proposeCompileSteps } from './internal/compile-steps.ts';
 import { listCompileWarnings } from './internal/compile-warnings.ts';
@@ -154,7 +154,6 @@ function formatFile(proposal: InitProposal, { name, nodes, runtime, engine }: In
     '# The cluster on which these definitions run unchanged. Of this file, only `strict` applies to `--target`.',
     'version: 1',
     `name: ${formatInline(name)}`,
-    worktreesComment,
     ...formatApps(proposal.apps),
     proposal.violations.length > 0 ? lenientSetting : `# ${lenientSetting}`,
     ...(proposal.allowed ? [] : [isolateComment]),

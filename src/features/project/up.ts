@@ -20,7 +20,6 @@ import { readListedApps } from '../app-index/listed-apps.ts';
 import { openEntryPorts } from '../catalog/local-ports.ts';
 import type { OperationContext } from '../context.ts';
 import { allApps } from '../definitions/definition.ts';
-import { openHandover } from '../down/handover.ts';
 import { finishHandover, resumeAfterDown } from '../down/resume.ts';
 import { clusterValuesOf } from '../loading/cluster-values.ts';
 import { finishInterruptedCommand } from '../recovery/interrupted.ts';
@@ -84,7 +83,7 @@ export async function bringUp(
   let hasHandover = false;
   try {
     hasHandover = !cluster.record.owner && (await resumeAfterDown(context, started));
-    if (!isRetry) await copyMainCheckoutSecrets(phase);
+    if (!isRetry) await setUpNewWorktree(phase);
     if (!loaded.isRecorded && !isRetry) await storeSecretsOrWarn(phase);
     await finishInterruptedCommand(context, cluster);
     if (cluster.existing !== 'nothing') await openEntryPorts(context, cluster.record);
@@ -102,17 +101,11 @@ export async function bringUp(
   }
 }
 
-/** A worktree's new cluster starts with the secrets of the main checkout's. Kept data has its own secrets already. */
-async function copyMainCheckoutSecrets({ context, cluster }: DeployPhase): Promise<void> {
-  const { worktreeOf } = cluster.record;
-  if (!worktreeOf || cluster.outcome !== 'created' || cluster.existing === 'data') return;
-  const { copySecretsFrom, openSecretStore } = await import('../secrets/cluster-secrets.ts');
-  for (const store of [openSecretStore(context, worktreeOf), openHandover(context.env, worktreeOf).secrets])
-    await copySecretsFrom(
-      context,
-      { store, origin: `from '${worktreeOf}'`, replaced: cluster.record.config.secrets },
-      cluster,
-    );
+/** A worktree's cluster that comes back with kept data has its own secrets already. */
+async function setUpNewWorktree({ context, cluster, loaded: { scope } }: DeployPhase): Promise<void> {
+  const { worktreeOf: main } = cluster.record;
+  if (!main || !scope || cluster.outcome !== 'created' || cluster.existing === 'data') return;
+  await (await import('./new-worktree.ts')).setUpWorktreeCluster(context, cluster, { scope, main });
 }
 
 async function storeSecretsOrWarn({ context, cluster, loaded }: DeployPhase): Promise<void> {

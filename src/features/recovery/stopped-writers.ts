@@ -113,7 +113,7 @@ export async function finishEarlierCommand(session: Session): Promise<Finished |
   const finished = await runToEnd(session, journal);
   const { removal, swap } = journal;
   const outcome = swap ? `now has the ${removal ? 'restored' : "snapshot's"} data` : 'keeps its data';
-  if (finished.apps.length > 0)
+  if (finished.apps.length > 0 && journal.command !== 'down')
     context.progress.note(`A \`${nameCommand(journal)}\` was interrupted; ${finished.apps.join(', ')} ${outcome}.`);
   if (removal && !swap)
     context.progress.warn(

@@ -8,7 +8,6 @@ import type { JournalSwap } from '../../cluster/state/snapshot-journal.ts';
 import { entryNameOf } from '../catalog/installed.ts';
 import { readLogins, refillLogins } from '../catalog/logins.ts';
 import { adoptPassword, readEntryPassword } from '../catalog/password.ts';
-import { recordPasswords } from '../catalog/recorded-passwords.ts';
 import { catalogGroup } from '../definitions/own-groups.ts';
 import type { WorkloadDefinition } from '../definitions/shape.ts';
 import type { ScalableApp } from './inventory.ts';
@@ -34,8 +33,6 @@ export async function startWithLogins(
 ): Promise<Restarts> {
   const apps = [...(await fetchApps(session)).values()];
   const desired = planDefinitions(apps, stopped, restoredLabels);
-  const named = [...desired].map(([id, definition]) => ({ id, definition }));
-  await recordPasswords(session.context.env, session.destination.name, named);
   const started = await startApps(session, stopped, desired);
   const outdated = apps.filter(
     ({ id, definition }) => !stopped.some(({ app }) => app.id === id) && !sameJson(definition, desired.get(id)),

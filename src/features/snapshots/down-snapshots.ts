@@ -1,11 +1,11 @@
-// The snapshots that `down` has saved. Each may be the only copy of some data, so only the user removes one.
+// The snapshots that the `down` of 0.15.0 and earlier has saved. Each may be the only copy of some data, so only the user removes one.
 
 import { undoSnapshotPrefix } from '../../compatibility/undo-snapshots.ts';
 import type { Manifest } from './internal/manifest.ts';
 import { readManifests, type StoredManifest } from './list.ts';
 import type { SnapshotStore } from './store.ts';
 
-export const finalSnapshotPrefix = 'down-';
+const finalSnapshotPrefix = 'down-';
 /** A snapshot of one removal in the trash has the name of its run, this text, and the removal's id. */
 export const trashInfix = '-trash-';
 

@@ -28,7 +28,7 @@ export async function keepCluster(name: string, env: Variables, program = 'npx d
   const envPrefix = home === process.env.XDG_STATE_HOME ? '' : `XDG_STATE_HOME=${quoteShellWord(home ?? '')} `;
   return [
     `  it stays; open it:   ${envPrefix}${program} open -c ${name}`,
-    `            remove it: ${envPrefix}${program} down -c ${name} --yes`,
+    `            remove it: ${envPrefix}${program} down -c ${name} --delete-data`,
   ];
 }
 

@@ -7,7 +7,6 @@ import { defaultAgentFolder } from '#protocols/mesos/agent-folder';
 import { settleAll } from '#support/async/promises';
 import { createByteReader, readFirstFile, readTarEntry } from '#support/tar/entries';
 import { paddingOf } from '#support/tar/header';
-import { buildTarEnvironment, findTarFailure, listPackArguments } from '#support/tar/pack';
 import { findUnmigratedContainer } from '../../compatibility/agent-folder.ts';
 import { agentVolumeName, labels, volumeName } from '../../components/docker-names.ts';
 import { hasMovedUpstreamAgent, isAgentInNodeData } from '../../topology/services.ts';
@@ -45,8 +44,8 @@ interface VolumeRequest extends FolderLocation {
 }
 
 /**
- * Small questions go to the engine's archives of the node's container, which needn't run. Those archives lack holes and
- * extended attributes, and can only list a folder by sending all of it. So `tar` and `ls` run in a container of their own.
+ * Small questions go to the engine's archives of the node's container, which needn't run. Those archives can only list a
+ * folder by sending all of it, so `ls` runs in a container of its own.
  */
 export async function openDockerFolder(docker: Docker, request: FolderRequest): Promise<AgentFolder> {
   const { plan, node, signal } = request;
@@ -116,12 +115,10 @@ async function openVolumeFolder(docker: Docker, request: VolumeRequest): Promise
   const archives = openArchives(fetchFromEither, request);
   return {
     ...archives,
-    preparePacking: startReader,
     async listFolder(path) {
       if (!(await archives.hasFiles(path))) return [];
       return (await text(runInReader(['ls', '-A', `${node.agentDir}/${path}`]))).split('\n').filter(Boolean);
     },
-    packFolder: (path) => runInReader(['tar', ...listPackArguments(`${node.agentDir}/${path}`)]),
     close: async () => (await reader)?.remove({ force: true }),
   };
 }
@@ -138,12 +135,6 @@ function openArchives(fetchPath: ArchiveFetcher, { node, signal }: FolderLocatio
     readFile: (path) => fetchArchive(path).then((archive) => archive && readFirstFile(archive)),
     listFolder: async (path) => listTopNames(await fetchContent(path), Number.POSITIVE_INFINITY),
     hasFiles: async (path) => (await listTopNames(await fetchContent(path), 1)).length > 0,
-    measureFolder: async () => undefined,
-    async *packFolder(path) {
-      const archive = await fetchContent(path);
-      if (!archive) throw new Error(`${node.name} has no folder ${path}`);
-      yield* archive;
-    },
     close: async () => {},
   };
 }
@@ -154,17 +145,17 @@ async function* streamOutput(
   command: string[],
   signal: AbortSignal,
 ): AsyncGenerator<Buffer> {
-  const variables = formatDockerEnv(buildTarEnvironment(toolFolders.join(':')));
+  const variables = formatDockerEnv({ PATH: toolFolders.join(':') });
   const exec = await container.exec({ Cmd: command, Env: variables, AttachStdout: true, AttachStderr: true });
   const split = createDemultiplexer(false);
-  let failure: string | undefined;
+  let failure = '';
   for await (const chunk of addAbortSignal(signal, await exec.start({ hijack: true, stdin: false }))) {
     const { stdout, stderr } = split(chunk);
-    failure ||= findTarFailure(Buffer.concat(stderr).toString());
+    failure += Buffer.concat(stderr).toString();
     yield* stdout;
   }
   const { ExitCode: code } = await exec.inspect();
-  if (code !== 0) throw new Error(failure || `${command[0]} exited with status ${code}`);
+  if (code !== 0) throw new Error(failure.trim() || `${command[0]} exited with status ${code}`);
 }
 
 async function listTopNames(archive: Readable | undefined, limit: number): Promise<string[]> {

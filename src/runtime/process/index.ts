@@ -65,9 +65,9 @@ export function createProcessRuntime(options: ProcessRuntimeOptions = {}): Runti
     reserve: (request, stored) => reserve(paths, program.nodeBinary, options, request, stored),
     readNodeFile: ({ cluster, node, path }) =>
       readFile(join(paths.cluster(cluster).node(node).dataDir, path)).catch(() => undefined),
-    async openAgentFolder(_plan, node, signal) {
+    async openAgentFolder(_plan, node) {
       const { openLocalFolder } = await import('./agent-folder.ts');
-      return openLocalFolder(node.agentDir, signal, options.env?.PATH);
+      return openLocalFolder(node.agentDir);
     },
     async start(plan, unit) {
       await startUnit(clusterOf(plan), plan, unit, { program, claimsFolder, onExit: exits.add });

@@ -144,12 +144,12 @@ describe('prune', () => {
   it.each<[string, (() => Promise<unknown>)[], string]>([
     ['kept data whose up was killed', [keepData, () => failToBringUp(true)], 'down -c test '],
     ['a volume of an unfinished cluster', [() => failToBringUp(true), addVolume], 'down -c test '],
-    ['a volume whose record is lost', [bringUp, addVolume, loseRecord], 'down -c test --yes'],
-    ['a secret whose record is lost', [bringUp, addSecret, loseRecord], 'down -c test --yes'],
+    ['a volume whose record is lost', [bringUp, addVolume, loseRecord], 'down -c test --delete-data'],
+    ['a secret whose record is lost', [bringUp, addSecret, loseRecord], 'down -c test --delete-data'],
     [
       'a volume whose record is damaged',
       [bringUp, addVolume, () => writeFile(recordFile(), '{')],
-      'down -c test --yes',
+      'down -c test --delete-data',
     ],
   ])('spares %s, and names `down`', async (_title, steps, advice) => {
     for (const step of steps) await step();

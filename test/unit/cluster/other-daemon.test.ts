@@ -158,11 +158,11 @@ it.each<[DaemonState, boolean]>([
 });
 
 // These daemons serve no files, so a snapshot would fail.
-describe('down --yes', () => {
+describe('down --delete-data', () => {
   it.each<[string, DaemonState, DaemonState]>([
-    ['down --yes', 'gone', nothing],
-    ['down --all --yes', 'gone', nothing],
-    ['down --yes', clusterIn('a'), clusterIn('b')],
+    ['down --delete-data', 'gone', nothing],
+    ['down --all --delete-data', 'gone', nothing],
+    ['down --delete-data', clusterIn('a'), clusterIn('b')],
   ])('claims no deletion in the recorded daemon: %s, %j', async (line, recorded, current) => {
     const { run, file, address, methods } = await switchDaemons(recorded, current);
     const { code, stdout, stderr } = await run(line);
@@ -175,14 +175,14 @@ describe('down --yes', () => {
 
   it('reports the removal of what was left behind, after the switch back', async () => {
     const { run, env, address } = await switchDaemons(clusterIn('a'), clusterIn('b'));
-    await run('down --yes');
+    await run('down --delete-data');
     env.DOCKER_HOST = address;
-    expect((await run('down --yes -c test')).stdout).toContain('Its data is deleted.');
+    expect((await run('down --delete-data -c test')).stdout).toContain('Its data is deleted.');
   });
 
   it('stops waiting for a recorded daemon that hangs', { tags: ['slow'] }, async () => {
     const { run, address } = await switchDaemons('hanging', nothing);
-    expect(await run('down --yes')).toMatchObject({
+    expect(await run('down --delete-data')).toMatchObject({
       code: 0,
       stderr: expect.stringContaining(`${address}, which can't be`),
     });
@@ -193,7 +193,7 @@ describe('down --yes', () => {
     ['both sockets lead to one daemon', clusterIn('a'), clusterIn('a'), {}],
     ['the record names no daemon', clusterIn('a'), nothing, { dockerDaemon: undefined }],
   ])('acts as usual if %s', async (_, recorded, current, fields) => {
-    const { stdout, stderr } = await (await switchDaemons(recorded, current, fields)).run('down --yes');
+    const { stdout, stderr } = await (await switchDaemons(recorded, current, fields)).run('down --delete-data');
     expect(stdout).toContain('Its data is deleted.');
     expect(stderr).not.toContain('daemon');
   });

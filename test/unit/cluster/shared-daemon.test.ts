@@ -65,7 +65,7 @@ describe("prune beside another container's cluster", () => {
     if (isStopped) addJobContainer(daemon, 'a');
     await prune(context);
     expect(countClusterParts(daemon)).toBe(allParts);
-    expect(notes).toEqual([expect.stringMatching(/up -c test.*down -c test --yes/s)]);
+    expect(notes).toEqual([expect.stringMatching(/up -c test.*down -c test --delete-data/s)]);
   });
 
   it("removes a stopped container's cluster that is temporary", async () => {
@@ -96,7 +96,7 @@ describe("prune beside another container's cluster", () => {
     const claim = daemon.parts.find(({ Labels }) => Labels[labels.ciJob])!;
     claim.Labels[labels.folder] = '/other/state/test';
     addJobContainer(daemon, 'a', { isRunning: true });
-    await runCommand(project, ['down', '-c', 'test', '--yes']);
+    await runCommand(project, ['down', '-c', 'test', '--delete-data']);
     expect(daemon.parts.filter(({ Labels }) => Labels[labels.cluster])).toEqual([claim]);
   });
 
@@ -144,13 +144,13 @@ describe('down', () => {
       await arrange(setup);
       const { stderr } = await runCommand(setup.project, ['down', ...options.split(' ')]);
       expect(countClusterParts(setup.daemon)).toBe(allParts);
-      if (!options.includes('--all')) expect(stderr).toContain('down -c test --yes');
+      if (!options.includes('--all')) expect(stderr).toContain('down -c test --delete-data');
     });
 
     it('is deleted by name', async () => {
       const setup = await setUp();
       await arrange(setup);
-      await runCommand(setup.project, ['down', '-c', 'test', '--yes']);
+      await runCommand(setup.project, ['down', '-c', 'test', '--delete-data']);
       expect(countClusterParts(setup.daemon)).toBe(0);
     });
   });
@@ -159,7 +159,7 @@ describe('down', () => {
     const setup = await setUp();
     unclaim(setup);
     await record(setup);
-    await runCommand(setup.project, ['down', '--yes']);
+    await runCommand(setup.project, ['down', '--delete-data']);
     expect(countClusterParts(setup.daemon)).toBe(0);
   });
 
@@ -167,7 +167,7 @@ describe('down', () => {
     const setup = await setUp();
     unclaim(setup);
     mkdirSync(setup.context.records.paths.cluster('test').folder, { recursive: true });
-    const { stdout } = await runCommand(setup.project, ['down', '--yes', '--json']);
+    const { stdout } = await runCommand(setup.project, ['down', '--delete-data', '--json']);
     expect([JSON.parse(stdout).removed, countClusterParts(setup.daemon)]).toEqual([false, allParts]);
   });
 
@@ -175,14 +175,14 @@ describe('down', () => {
     const setup = await setUp();
     await record(setup);
     storeJob(setup.context.records.paths.cluster('test').folder, parseJobLabel(setup.daemon.parts.at(-1)!.Labels)!);
-    await runCommand(setup.project, ['down', '--yes']);
+    await runCommand(setup.project, ['down', '--delete-data']);
     expect(countClusterParts(setup.daemon)).toBe(0);
   });
 
   it("leaves a running job's cluster, even by name", async () => {
     const { project, daemon } = await setUp();
     addJobContainer(daemon, 'a', { isRunning: true });
-    await runCommand(project, ['down', '-c', 'test', '--yes']);
+    await runCommand(project, ['down', '-c', 'test', '--delete-data']);
     expect(countClusterParts(daemon)).toBe(allParts);
   });
 });

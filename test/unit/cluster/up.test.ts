@@ -106,7 +106,7 @@ describe('up', () => {
     runtime.clusters = async () => (left === 'processes' ? [{ name: 'test', parts: '1 process' }] : []);
     await expect(bringUp({ runtime: 'docker' })).rejects.toMatchObject({
       code: 'CLUSTER_DIFFERS',
-      hint: expect.stringMatching(/--runtime process.*down -c test --yes/s),
+      hint: expect.stringMatching(/--runtime process.*down -c test --delete-data/s),
     });
     expect(await record()).toBeUndefined();
   });
@@ -133,7 +133,7 @@ describe('up', () => {
     leaveAgentVolume(slaveInfo);
     await expect(bringUp({ engine: 'embedded' })).rejects.toMatchObject({
       code: 'CLUSTER_DIFFERS',
-      hint: expect.stringMatching(/--engine mesos.*down -c test --yes/s),
+      hint: expect.stringMatching(/--engine mesos.*down -c test --delete-data/s),
     });
     expect(await record()).toBeUndefined();
   });

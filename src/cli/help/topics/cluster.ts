@@ -21,18 +21,17 @@ export const clusterTopics = {
     page: 'start/concepts.md',
   },
   down: {
-    description: 'Removes the cluster with its apps and persistent volumes.',
+    description:
+      'Removes what `up` can make again. If the cluster has data, the next `up` brings it back with its apps.',
     examples: {
-      'Remove the cluster, after saving a snapshot of its data': 'devcluster down',
-      'Remove the cluster, but keep its data for the next start': 'devcluster down --keep-data',
-      'Delete everything, as at the end of a CI job': 'devcluster down --yes',
+      'Remove the cluster, and keep any data': 'devcluster down',
+      'Delete everything, as at the end of a CI job': 'devcluster down --delete-data',
     },
     notes: [
-      "`down` saves a snapshot first. If it can't save everything, it keeps the data and fails. `--yes` skips the snapshot.",
-      'The snapshot stays until you remove it, as with `prune`. Secrets that have no source in devcluster.yml stay for ' +
-        'the next `up`, until a `down --yes`.',
+      "Data is what persistent volumes and the trash hold, secrets without a source, and a worktree's own host folders " +
+        'and Docker volumes. Snapshots stay in any case.',
     ],
-    yesSummary: 'skip the snapshot, and delete the secrets too',
+    yesSummary: 'fail if data is kept without --keep-data',
     page: 'data/data.md',
   },
   stop: {
@@ -141,7 +140,7 @@ export const clusterTopics = {
   prune: {
     description:
       'Frees disk space. It lists leftover clusters, the sandboxes of ended tasks, old images of apps and the ' +
-      'snapshots that `down` has left, and removes what you confirm.',
+      'snapshots that earlier releases of `down` have left, and removes what you confirm.',
     examples: {
       'Review and remove the leftovers': 'devcluster prune',
       'Remove the clusters of ended tests, without asking': 'devcluster prune --test',

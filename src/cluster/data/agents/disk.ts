@@ -4,9 +4,8 @@ import type { TrashEntry } from '#protocols/devcluster/trash';
 import { parseJournal } from '#protocols/mesos/agent-records';
 import { messageOf, valueOr } from '#support/errors';
 import { fallBackTo, publishIgnoredError } from '#support/ignored-errors';
-import { endOfArchive } from '#support/tar/header';
 import type { AgentFolder } from '../../../runtime/types.ts';
-import { createListing, createUnknownListing, type Listing, listFound } from '../listing.ts';
+import { createListing, createUnknownListing, type Listing } from '../listing.ts';
 import { type LocatedVolume, listJournalVolumes } from './journal-volumes.ts';
 import type { AgentDisk, AgentNode, ListOptions } from './types.ts';
 
@@ -23,35 +22,17 @@ export function openAgentDisk(
 ): AgentDisk {
   const options = { hasJournal, isLocal: plan.runtime === 'process' };
   let opening: Promise<AgentFolder> | undefined;
-  let volumes: Listing<LocatedVolume> | undefined;
-  const open = () => (opening ??= runtime.openAgentFolder(plan, node, signal));
-  /** The folder of a volume without files may not exist. */
-  async function* pack(path: string, isEmpty: boolean | undefined): AsyncGenerator<Buffer> {
-    yield* isEmpty ? [endOfArchive] : (await open()).packFolder(path);
-  }
   return {
     node,
     async list(listOptions) {
       try {
-        const content = await readAgentFolder(await open(), { ...options, ...listOptions });
-        volumes = content.volumes;
-        return content;
+        opening ??= runtime.openAgentFolder(plan, node, signal);
+        return await readAgentFolder(await opening, { ...options, ...listOptions });
       } catch (error) {
         return { volumes: createUnknownListing(messageOf(error)), trash: createUnknownListing(messageOf(error)) };
       }
     },
-    async *packVolume(id) {
-      volumes ??= await readVolumes(await open(), options);
-      const volume = listFound(volumes).find((each) => each.id === id && each.isOnRootDisk);
-      if (!volume) throw new Error(`${node.name} has no volume '${id}'`);
-      yield* pack(volume.folder, volume.isEmpty);
-    },
-    preparePacking: () =>
-      open()
-        .then((folder) => folder.preparePacking?.())
-        .catch(publishIgnoredError),
-    packTrashEntry: ({ id, bytes }) => pack(`trash/${id}/data`, bytes === 0),
-    // A disk that stays open spoils no copy, and the cluster's removal closes it.
+    // The cluster's removal closes a disk that stays open.
     close: async () => opening?.then((folder) => folder.close()).catch(publishIgnoredError),
   };
 }
@@ -76,10 +57,8 @@ async function readVolumes(folder: AgentFolder, options: DiskOptions): Promise<L
   } catch (error) {
     failure = messageOf(error);
   }
-  for (const volume of volumes.filter(({ isOnRootDisk }) => isOnRootDisk)) {
+  for (const volume of volumes.filter(({ isOnRootDisk }) => isOnRootDisk))
     volume.isEmpty = !(await mayHaveFiles(folder, volume.folder));
-    if (options.measures && !volume.isEmpty) volume.bytes = await folder.measureFolder(volume.folder);
-  }
   return failure === undefined ? createListing(volumes) : createUnknownListing(failure, volumes);
 }
 
@@ -89,16 +68,15 @@ async function findUnlistedVolumes(
   listed: readonly LocatedVolume[],
   isJournalIntact: boolean,
 ): Promise<LocatedVolume[]> {
-  const state = isJournalIntact ? { isInUse: false, use: { isActive: false, usedAt: 0 } } : { isInUse: true };
   const found: LocatedVolume[] = [];
   for (const role of await folder.listFolder('volumes/roles'))
     for (const id of await folder.listFolder(`volumes/roles/${role}`))
-      found.push({ id, folder: `volumes/roles/${role}/${id}`, isOnRootDisk: true, ...state });
+      found.push({ id, folder: `volumes/roles/${role}/${id}`, isOnRootDisk: true, isInUse: !isJournalIntact });
   // The embedded agent nests the folders of a role such as `a/b`.
   return found.filter((volume) => !listed.some((each) => `${each.folder}/`.startsWith(`${volume.folder}/`)));
 }
 
-/** The copy of an unreadable folder fails later, and then affects only its own app. */
+/** An unreadable folder counts as having files. */
 function mayHaveFiles(folder: AgentFolder, path: string): Promise<boolean> {
   return folder.hasFiles(path).catch(fallBackTo(true));
 }

@@ -5,7 +5,7 @@ import { type VolumeList, volumesPath } from '#protocols/devcluster/volumes';
 import { type AgentState, fetchFromAgent, findAgentRoute } from '../agent-requests.ts';
 import { createListing, createUnknownListing, type Listing } from '../listing.ts';
 import { downloadVolume } from '../volumes.ts';
-import type { AgentContent, AgentData, AgentNode, ListOptions, StoredVolume } from './types.ts';
+import type { Agent, AgentContent, AgentNode, StoredVolume } from './types.ts';
 
 const reasons: Record<AgentState, string> = {
   ready: "its agent's response is incomplete",
@@ -13,24 +13,24 @@ const reasons: Record<AgentState, string> = {
   upstream: "its upstream agent can't list its volumes",
 };
 
-export function connectToRoutes(agent: AgentNode): AgentData {
+export function connectToRoutes(agent: AgentNode): Pick<Agent, 'node' | 'list' | 'packVolume'> {
   const { node, signal } = agent;
   return {
     node,
-    list: (options) => fetchContent(agent, options),
+    list: () => fetchContent(agent),
     packVolume: (id) => downloadVolume(findAgentRoute(agent, node, volumesPath)!, id, signal),
   };
 }
 
-export async function fetchVolumes(agent: AgentNode, { measures }: ListOptions = {}): Promise<Listing<StoredVolume>> {
-  const route = { path: volumesPath, query: measures ? '?measure=true' : '' };
+export async function fetchVolumes(agent: AgentNode): Promise<Listing<StoredVolume>> {
+  const route = { path: volumesPath };
   const { state, volumes } = (await fetchFromAgent<VolumeList>(agent, agent.node, route, agent.signal))!;
   return volumes ? createListing(volumes) : createUnknownListing(reasons[state]);
 }
 
-async function fetchContent(agent: AgentNode, options?: ListOptions): Promise<AgentContent> {
+async function fetchContent(agent: AgentNode): Promise<AgentContent> {
   // The trash is read second, so that a volume which moves there meanwhile isn't missed.
-  const volumes = await fetchVolumes(agent, options);
+  const volumes = await fetchVolumes(agent);
   if (!volumes.isKnown) return { volumes, trash: createUnknownListing(volumes.reason) };
   const trash = (await fetchFromAgent<TrashContent>(agent, agent.node, { path: trashPath }, agent.signal))!;
   // Only the trash's route lists the destroyed volumes that couldn't be moved there yet.

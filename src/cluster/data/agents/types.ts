@@ -2,7 +2,6 @@
 
 import type { CloneRequest, TrashEntry } from '#protocols/devcluster/trash';
 import type { ListedVolume } from '#protocols/devcluster/volumes';
-import type { AppInfo } from '#protocols/marathon/types';
 import type { Progress } from '#support/logging/progress';
 import type { Runtime } from '../../../runtime/types.ts';
 import type { ClusterPlan, NodePlan } from '../../../topology/types.ts';
@@ -12,18 +11,6 @@ import type { Listing } from '../listing.ts';
 export interface StoredVolume extends Omit<ListedVolume, 'isEmpty'> {
   /** A volume counts as having files unless somebody has looked. */
   isEmpty?: boolean;
-  /** Only the journal of an embedded agent tells this. */
-  use?: VolumeUse;
-}
-
-export interface VolumeUse {
-  /** The id of the Marathon instance that has the volume. */
-  instance?: string | undefined;
-  /** Whether the instance would run again with its node, unlike one that was scaled down. */
-  isActive: boolean;
-  /** When a task last had the volume, in milliseconds since 1970. */
-  usedAt: number;
-  app?: AppInfo | undefined;
 }
 
 export interface AgentContent {
@@ -32,8 +19,6 @@ export interface AgentContent {
 }
 
 export interface ListOptions {
-  /** Whether volumes get their sizes, which takes as long as listing their files. */
-  measures?: boolean;
   /** Whether a disk in Docker is also searched for volumes that its agent doesn't know, which is slow. */
   searchesFolders?: boolean;
 }
@@ -43,23 +28,20 @@ export interface AgentData {
   readonly node: NodePlan;
   /** A failure gives unknown listings instead of an error. */
   list(options?: ListOptions): Promise<AgentContent>;
-  /**
-   * Yields a volume that no task uses as a tar archive. Each chunk is only valid until the next one is requested.
-   * @throws if the archive is incomplete
-   */
-  packVolume(id: string): AsyncIterable<Buffer>;
 }
 
 /** The disk needs no server, so it also serves a node that is stopped, killed or paused. */
 export interface AgentDisk extends AgentData {
-  /** Lets a later copy begin at once. A failure shows only in that copy. */
-  preparePacking(): Promise<unknown>;
-  packTrashEntry(entry: TrashEntry): AsyncIterable<Buffer>;
   close(): Promise<void>;
 }
 
 /** Unlike its disk, an agent has tasks, and destroys volumes. */
 export interface Agent extends AgentData {
+  /**
+   * Yields a volume that no task uses as a tar archive. Each chunk is only valid until the next one is requested.
+   * @throws if the archive is incomplete
+   */
+  packVolume(id: string): AsyncIterable<Buffer>;
   /** Whether a destroyed volume reaches the trash without a clone. */
   readonly keepsDestroyedVolumes: boolean;
   /** Whether `drain` also gives their time to tasks that have no container. */

@@ -142,7 +142,7 @@ function checkServedHere(
 
 /** Ends the remedy for a change that `up` rejects for an existing cluster. */
 export function adviseDownAndUp(): string {
-  return `Then ${adviseRecreation()}`;
+  return `That needs a new cluster, so ${adviseRecreation()}`;
 }
 
 export function checkVips(

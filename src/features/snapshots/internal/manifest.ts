@@ -38,9 +38,9 @@ export const manifestSchema = z.object({
   id: text,
   createdAt: z.iso.datetime(),
   cluster: text,
-  /** Whether `down` has saved the snapshot for another checkout, whose next `up` then names it. */
+  /** Whether the `down` of 0.15.0 or earlier has saved the snapshot for another checkout, whose next `up` then names it. */
   isAutomatic: z.boolean(),
-  /** Is set if `down` has saved the snapshot for its own user. */
+  /** Is set if such a `down` has saved the snapshot for its own user. */
   undo: z.optional(z.object({})),
   apps: z.array(appSchema),
 });

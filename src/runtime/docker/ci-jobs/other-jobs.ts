@@ -75,7 +75,7 @@ export function describeLeftCluster(cluster: string, owner: Owner): string {
   return [
     `${opening}: Docker has it from another state folder, or from one that is lost.`,
     adaptCommands`  devcluster up -c ${cluster} --runtime docker   # takes it back, if it is yours`,
-    adaptCommands`  devcluster down -c ${cluster} --yes   # deletes it with its data`,
+    adaptCommands`  devcluster down -c ${cluster} --delete-data   # deletes it with its data`,
   ].join('\n');
 }
 

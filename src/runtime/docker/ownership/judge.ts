@@ -46,7 +46,7 @@ export function isEndedTest({ state, isTemporary }: Pick<OtherJob, 'state' | 'is
   return state === 'ended' && isTemporary;
 }
 
-/** @param isNamed whether the user has asked for this with `down -c NAME --yes` */
+/** @param isNamed whether the user has asked for this with `down -c NAME --delete-data` */
 export function mayDelete(owner: Owner, isNamed: boolean): boolean {
   return owner === 'this-folder' || owner === 'ended-test' || (owner === 'unknown' && isNamed);
 }

@@ -43,7 +43,7 @@ export const configuration: ProcessPage = {
     await useOwnEngine(project);
     // The page's file names the clusters.
     environment.DEVCLUSTER_NAME = undefined;
-    onTestFinished(() => void runShell('devcluster down --all --yes'));
+    onTestFinished(() => void runShell('devcluster down --all --delete-data'));
     writeFile('devcluster.yml', 'name: shop\nnodes: 1\nsamples: false\n');
     runShell('devcluster up');
     deployAppWithData(project, 'db', 'marathon.json');

@@ -35,7 +35,7 @@ async function createRepositories(script = 'true') {
   };
 }
 
-it.each(['up', 'deploy', 'down --yes', 'remove /web --yes'])(
+it.each(['up', 'deploy', 'down --delete-data', 'remove /web --yes'])(
   'refuses `%s`, and says which name to add',
   async (line) => {
     const { at, findRefusal } = await createRepositories();

@@ -36,7 +36,7 @@ describe('`down --all`', () => {
     expect([code, existsSync(volume), setup.listSaved()]).toEqual([exitCodes.missing, true, ['/db']]);
     expect(stderr).toContain("The cluster 'empty' is removed. Its data is deleted.");
     expect(stderr).toMatch(/snapshot restore down-\S+ -c test\n/);
-    expect(stderr).toMatch(/The data of 'lost' can't be saved.*Its record is missing.*down -c lost --yes/s);
+    expect(stderr).toMatch(/The data of 'lost' can't be saved.*Its record is missing.*down -c lost --delete-data/s);
   });
 
   it('names every failure', async () => {
@@ -138,8 +138,8 @@ describe('after a signal', () => {
 it.each<[string, string, string[]]>([
   ['a temporary cluster', 'down', []],
   ['a temporary cluster', 'down --all', []],
-  ['a cluster of two checkouts', 'down --yes', ['/db']],
-  ['a cluster of two checkouts', 'down -c test --yes', []],
+  ['a cluster of two checkouts', 'down --delete-data', ['/db']],
+  ['a cluster of two checkouts', 'down -c test --delete-data', []],
   ['a cluster of two checkouts', 'down --keep-data', []],
 ])('for %s, `%s` saves %j', async (kind, line, saved) => {
   const other = await createProject();
@@ -206,7 +206,7 @@ describe('the snapshots of `down`', () => {
     mkdirSync(join(file, '..'), { recursive: true });
     renameSync(store.pathOf((await fillAndRemove(setup)).name), file);
     utimesSync(file, 0, 0);
-    for (const line of ['down --yes', 'prune --yes']) await run(line);
+    for (const line of ['down --delete-data', 'prune --yes']) await run(line);
     const { snapshots } = JSON.parse((await run('snapshot list --json')).stdout);
     expect(snapshots).toMatchObject([{ name: 'undo-1', automatic: true, file }]);
     expect([(await run('snapshot remove undo-1')).code, existsSync(file)]).toEqual([0, false]);
@@ -241,7 +241,7 @@ describe('secrets', () => {
     expect([await listKept(), JSON.parse((await run('list --json')).stdout)]).toEqual([['UNSET', 'db/key'], []]);
   });
 
-  it.each(['down --yes', 'down --all --yes'])('go with a later `%s`', async (line) => {
+  it.each(['down --delete-data', 'down --all --delete-data'])('go with a later `%s`', async (line) => {
     const { run, paths } = await setUpSecrets();
     await run('down');
     expect((await run(line)).stdout).toContain("The secrets that were kept for 'test' are deleted.");
@@ -250,7 +250,7 @@ describe('secrets', () => {
 
   it('stay despite --yes if another checkout uses the cluster', async () => {
     const { run, listKept } = await setUpSecrets({ configFolders: [(await createProject()).cwd] });
-    for (const line of ['down --yes', 'down --yes']) await run(line);
+    for (const line of ['down --delete-data', 'down --delete-data']) await run(line);
     expect(await listKept()).toEqual(['UNSET', 'db/key']);
   });
 
@@ -269,7 +269,7 @@ describe('secrets', () => {
     expect(await listKept()).toContain('db/key');
   });
 
-  it.each([['up'], ['down', '--yes']])("aren't reached by `%s` in another repository", async (...line) => {
+  it.each([['up'], ['down', '--delete-data']])("aren't reached by `%s` in another repository", async (...line) => {
     const { run, listKept, project } = await setUpSecrets();
     await run('down');
     const { cwd } = await createProject();
