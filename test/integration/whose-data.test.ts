@@ -87,7 +87,7 @@ function createLayout({ folder, cluster }: Workspace, { kind, isSeparate }: Layo
   return { main, second };
 }
 
-/** The rows in a cluster's volumes and in its trash. Each row begins with the checkout that has written it. */
+/** The rows in a cluster's volumes and in its trash. */
 function readRows({ stateHome }: Workspace, cluster: string): { live: string[]; trashed: string[] } {
   const read = (folder: string) => valueOr(() => readFileSync(join(folder, 'rows'), 'utf8').match(/\S+/g), null) ?? [];
   const trashFolders = listAgentFolders({ stateHome, cluster }).flatMap((agent) =>
@@ -98,11 +98,7 @@ function readRows({ stateHome }: Workspace, cluster: string): { live: string[]; 
 
 /** Whether the output has a command that brings a row back, and the row is where that command looks. */
 function hasWayBack(workspace: Workspace, cluster: string, row: string, { stdout, stderr }: Result): boolean {
-  const output = stdout + stderr;
-  if (output.includes('trash restore') && readRows(workspace, cluster).trashed.includes(row)) return true;
-  const store = join(workspace.stateHome, 'devcluster/.snapshots', workspace.cluster);
-  const names = output.match(/down-\d[\w-]*/g) ?? [];
-  return names.some((name) => readFileSync(join(store, `${name}.tar`), 'latin1').includes(`${row}\n`));
+  return (stdout + stderr).includes('trash restore') && readRows(workspace, cluster).trashed.includes(row);
 }
 
 it.skipIf(noGit).for(cases)(
@@ -112,7 +108,9 @@ it.skipIf(noGit).for(cases)(
     const clusters = [workspace.cluster, `${workspace.cluster}-fix`];
     const hasOwnCluster = layout.kind.includes('worktree') && layout.isSeparate && !layout.hasVariable;
     const clusterOf = (place: Place) => clusters[place === 'second' && hasOwnCluster ? 1 : 0]!;
-    const checkoutOf = (place: Place) => (layout.kind === 'subfolder' ? 'main' : place);
+    // A subfolder is in the main checkout, and `worktrees: shared` makes a worktree's data the main checkout's.
+    const isShared = layout.kind === 'subfolder' || (layout.kind.includes('worktree') && !layout.isSeparate);
+    const isRefused = (place: Place) => place === 'second' && !isShared && !hasOwnCluster;
     const run = (place: Place, line: string) => {
       const env = { DEVCLUSTER_NAME: place === 'second' && layout.hasVariable ? workspace.cluster : '' };
       return workspace.with({ folder: folders[place], env }).run(...line.split(' '));
@@ -120,9 +118,10 @@ it.skipIf(noGit).for(cases)(
     let rowCount = 0;
     const upAndWrite = async (place: Place) => {
       const result = await run(place, 'up');
-      expect(result.code, result.stderr).toBe(0);
+      expect(result.code, result.stderr).toBe(isRefused(place) ? 6 : 0);
+      if (isRefused(place)) return result;
       for (const folder of listVolumeFolders({ ...workspace, cluster: clusterOf(place) }))
-        writeFileSync(join(folder, 'rows'), `${checkoutOf(place)}-${++rowCount}\n`, { flag: 'a' });
+        writeFileSync(join(folder, 'rows'), `${place}-${++rowCount}\n`, { flag: 'a' });
       return result;
     };
     await upAndWrite('main');
@@ -135,24 +134,18 @@ it.skipIf(noGit).for(cases)(
         const before = clusters.map((cluster) => readRows(workspace, cluster));
         const result = await (line === 'up' ? upAndWrite(place) : run(place, line));
         const label = `\`${line}\` in ${place} of ${JSON.stringify(steps)}\n${result.stdout}${result.stderr}`;
-        expect([0, 3, 5], label).toContain(result.code);
+        expect(isRefused(place) ? [6] : [0, 3, 5], label).toContain(result.code);
         for (const [i, cluster] of clusters.entries()) {
           const after = readRows(workspace, cluster);
           const gone = before[i]!.live.filter((row) => !after.live.includes(row));
           const emptied = before[i]!.trashed.filter((row) => ![...after.live, ...after.trashed].includes(row));
-          if (line === 'up' || cluster !== clusterOf(place)) expect([...gone, ...emptied], label).toEqual([]);
+          const mayRemove = !/^(up|down)/.test(line) && cluster === clusterOf(place) && !isRefused(place);
+          if (!mayRemove) expect([...gone, ...emptied], label).toEqual([]);
           if (gone.length + emptied.length > 0) expect(result.stderr, label).toContain(`'${cluster}'`);
-          // A worktree's own cluster only has the other checkout's rows as copies from a snapshot.
-          const isForeign = (row: string) => !hasOwnCluster && !row.startsWith(checkoutOf(place));
-          // Emptying the trash is meant to be final, so it only has to say whose data that is.
-          if (line === 'trash empty' && emptied.some(isForeign))
-            expect(result.stderr, label).toContain(folders[place === 'main' ? 'second' : 'main']);
-          else
-            for (const row of [...gone, ...emptied].filter(isForeign))
-              expect(hasWayBack(workspace, cluster, row, result), `${row} after ${label}`).toBe(true);
+          for (const row of gone)
+            expect(hasWayBack(workspace, cluster, row, result), `${row} after ${label}`).toBe(true);
         }
-        if (layout.kind === 'subfolder')
-          expect(result.stdout + result.stderr, label).not.toMatch(/belongs to|Another checkout/);
+        if (!isRefused(place)) expect(result.stdout + result.stderr, label).not.toContain('belongs to');
       }
     } finally {
       await workspace.run('down', '--all', '--delete-data');

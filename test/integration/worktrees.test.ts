@@ -9,7 +9,7 @@ import { plainApp } from './volume-apps.ts';
 it.skipIf(noGit)("starts a worktree's cluster with a copy of the secrets", async ({ workspace }) => {
   const folder = join(workspace.folder, 'main');
   await mkdir(folder);
-  const settings = { name: workspace.cluster, worktrees: 'separate', nodes: 1, only: ['zookeeper'] };
+  const settings = { name: workspace.cluster, nodes: 1, only: ['zookeeper'] };
   await writeFile(join(folder, 'devcluster.yml'), JSON.stringify(settings));
   commitAndAddWorktrees(folder, '../fix');
   const main = workspace.with({ folder });
@@ -19,18 +19,43 @@ it.skipIf(noGit)("starts a worktree's cluster with a copy of the secrets", async
   await main.run('up', '--json').json();
   await secretsOf(workspace.cluster).set('KEY', 'of main');
   try {
-    expect(await worktree.run('up', '--json').json()).toMatchObject({ name });
+    const first = await worktree.run('up');
+    expect(first.stderr).toContain(`This worktree has its own cluster, '${name}'`);
+    expect(first.stderr).toMatch(/snapshot save (\S+) .*snapshot restore \1 .*no host folders or Docker volumes/s);
     expect(String(await secretsOf(name).read('KEY'))).toBe('of main');
     await secretsOf(name).remove('KEY');
     expect(await worktree.run('up', '--quiet')).toMatchObject({ code: 0, stderr: '' });
     expect(await secretsOf(name).list()).toEqual([]);
   } finally {
-    await worktree.run('down');
+    await worktree.run('down', '--delete-data');
   }
   expect(await main.run('list', '--json').json()).toMatchObject([
     { name: workspace.cluster, state: 'running', folder },
   ]);
 });
+
+it.skipIf(noGit)(
+  "copies no secret from another project's cluster of the same name",
+  { tags: ['release'] },
+  async ({ workspace }) => {
+    const [other, main] = [join(workspace.folder, 'other'), join(workspace.folder, 'main')];
+    for (const folder of [other, main]) {
+      await mkdir(folder);
+      await writeFile(join(folder, 'devcluster.yml'), `{ name: ${workspace.cluster}, nodes: 1, only: [zookeeper] }`);
+    }
+    commitAndAddWorktrees(main, '../fix');
+    const secretsOf = (cluster: string) => openSecretStore({ env: workspace.environment }, cluster);
+    await workspace.with({ folder: other }).run('up', '--json').json();
+    await secretsOf(workspace.cluster).set('KEY', 'of the other project');
+    const worktree = workspace.with({ folder: join(workspace.folder, 'fix'), env: { DEVCLUSTER_NAME: '' } });
+    try {
+      expect(await worktree.run('up')).toMatchObject({ code: 0, stderr: expect.not.stringContaining('snapshot') });
+      expect(await secretsOf(`${workspace.cluster}-fix`).list()).toEqual([]);
+    } finally {
+      await worktree.run('down', '--delete-data');
+    }
+  },
+);
 
 it.skipIf(noGit)(
   "warns that a nested worktree's jobs run from the checkout that has the file",
@@ -52,14 +77,3 @@ it.skipIf(noGit)(
     expect((await workspace.with({ folder }).run('deploy')).stderr).not.toContain('not from this checkout');
   },
 );
-
-it.skipIf(noGit)("adds nothing to the stderr of an app's job in a second checkout", async ({ workspace }) => {
-  const folder = join(workspace.folder, 'main');
-  await mkdir(folder);
-  await writeFile(join(folder, 'web.json'), JSON.stringify(plainApp('/web')));
-  await writeFile(join(folder, 'devcluster.yml'), JSON.stringify({ nodes: 1, samples: false, apps: ['web.json'] }));
-  commitAndAddWorktrees(folder, '../second');
-  await workspace.with({ folder }).run('up', '--json').json();
-  const second = workspace.with({ folder: join(workspace.folder, 'second') });
-  expect(await second.spawn('job', 'run', '-q', '--app', '/web', '--', 'true')).toMatchObject({ code: 0, stderr: '' });
-});

@@ -49,11 +49,14 @@ it('keeps a cluster for a project that is moved after its `up`', async ({ worksp
     .json();
   await rename(at('shop'), at('moved'));
   expect((await workspace.with({ folder: at('blog') }).run('down', '--delete-data')).code).toBe(6);
-  expect((await workspace.with({ folder: at('moved') }).run(...up)).code).toBe(0);
+  expect(await workspace.with({ folder: at('moved') }).run(...up)).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining(`takes over '${workspace.cluster}'`),
+  });
 });
 
 describe('a second clone', () => {
-  it('makes `up` and `down` name the folder that the cluster belongs to', async ({ workspace }) => {
+  it('is refused until its `up` takes the cluster over with -c', async ({ workspace }) => {
     const [first, second] = await Promise.all(
       ['first', 'second'].map(async (name) => {
         const folder = join(workspace.folder, name);
@@ -63,11 +66,14 @@ describe('a second clone', () => {
         return workspace.with({ folder, env: { DEVCLUSTER_NAME: '' } });
       }),
     );
-    const warningOf = (owner: string) =>
-      `warning: '${workspace.cluster}' belongs to the project in ${join(workspace.folder, owner)}\n`;
+    const refusalFor = (owner: string) => ({
+      code: 6,
+      stderr: expect.stringContaining(`belongs to the project in ${join(workspace.folder, owner)}\n`),
+    });
     expect((await first!.run(...up, '--quiet')).stderr).toBe('');
-    expect(await second!.run(...up, '--quiet')).toMatchObject({ code: 0, stderr: warningOf('first') });
-    expect(await first!.run('down', '--quiet')).toMatchObject({ code: 0, stderr: warningOf('second') });
+    expect(await second!.run(...up)).toMatchObject(refusalFor('first'));
+    expect(await second!.run(...up, '--quiet', '-c', workspace.cluster)).toMatchObject({ code: 0, stderr: '' });
+    expect(await first!.run('down')).toMatchObject(refusalFor('second'));
   });
 });
 

@@ -40,6 +40,7 @@ export async function assertOwnCluster(
   const { cluster, isClusterNamed, sharesWorktrees } = scope;
   if (isClusterNamed || (record && isTemporary(record))) return;
   const verdict = judgeOwner(scope, record ?? openHandover(context.env, cluster).read());
+  if (verdict.kind === 'own' && !verdict.isGone) warnInOtherCheckout(context, scope, verdict.folder);
   if (verdict.kind !== 'other' && (verdict.kind !== 'sibling' || sharesWorktrees)) return;
   const owner = describeOwner(verdict);
   const message = context.env.DEVCLUSTER_NAME
@@ -48,6 +49,13 @@ export async function assertOwnCluster(
   const takeover = verdict.kind === 'sibling' && scope.checkout.worktree ? '' : ', and `up` takes its cluster over';
   const hint = `${await adviseOwnCluster(context, scope)}.\nWith \`-c ${cluster}\`, the command changes that project's apps and data${takeover}.`;
   throw new DevclusterError('conflict', 'OTHER_PROJECT', message, { hint, details: { cluster } });
+}
+
+/** A repository without a configuration file is only refused if git proves that the owner is another one. */
+function warnInOtherCheckout({ progress }: CommandContext, scope: Scope, folder: string): void {
+  const { cluster, projectFolder, checkout, isNameOverridden } = scope;
+  if (projectFolder === undefined && checkout.isVersioned && isNameOverridden && !isInCheckout(checkout, folder))
+    progress.warn(`DEVCLUSTER_NAME selects '${cluster}', which belongs to the project in ${folder}`);
 }
 
 function describeOwner({ kind, folder, isGone }: Exclude<OwnerVerdict, { kind: 'free' }>): string {
@@ -81,7 +89,7 @@ async function proposeName(context: CommandContext, selected: string, folder: st
  * @returns undefined if the cluster stays with its owner
  */
 export function claimCluster(
-  context: CommandContext,
+  { progress }: Pick<CommandContext, 'progress'>,
   scope: Scope,
   record: ClusterRecord | undefined,
 ): Ownership | undefined {
@@ -92,7 +100,7 @@ export function claimCluster(
   // Each CI job has a new clone, which may be at the path of the last one.
   const isNewClone = verdict.kind === 'left' && verdict.isGone && verdict.folder === projectFolder;
   if ((verdict.kind === 'left' && !isNewClone) || verdict.kind === 'other')
-    context.progress.note(`This folder takes over '${cluster}', with the apps and data of ${describeOwner(verdict)}.`);
+    progress.note(`This folder takes over '${cluster}', with the apps and data of ${describeOwner(verdict)}.`);
   return identifyProject(scope);
 }
 
@@ -121,6 +129,7 @@ export async function claimVacantCluster(context: CommandContext, scope: Scope, 
 export async function announceCluster(context: CommandContext): Promise<void> {
   const { cluster, projectFolder, checkout } = await resolveScope(context);
   const folder = findOwnerFolder(await readOwnership(context.env, cluster));
-  const isOwn = !folder || (projectFolder === undefined ? isInCheckout(checkout, folder) : folder === projectFolder);
+  const isOwn =
+    !folder || (projectFolder ? folder === projectFolder : checkout.isVersioned && isInCheckout(checkout, folder));
   context.progress.note(`Using the cluster '${cluster}'${isOwn ? '' : ` of ${folder}`}.`);
 }

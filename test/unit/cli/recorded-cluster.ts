@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { DevclusterError } from '#support/errors';
 import { noProgress } from '#support/logging/progress';
+import { claimCluster } from '../../../src/cli/cluster/owner.ts';
 import { runCli } from '../../../src/cli/run-cli.ts';
 import type { ClusterContext } from '../../../src/cluster/context.ts';
 import { type ClusterRecord, createRecordStore, type PlannedRecord } from '../../../src/cluster/state/record.ts';
@@ -43,7 +44,9 @@ export async function recordCluster({ cwd, env }: Project, url: string, edit?: (
   // `up` would try whether this machine lets local processes use `network.blocked`, so that setting is planned afterwards.
   const { blocked, ...network } = loaded.config.network;
   const withoutBlocked = { ...loaded, config: { ...loaded.config, network } };
-  const { record: created } = await up(context, { loaded: withoutBlocked, keepFailed: false, wait: false });
+  const claim = async (stored: ClusterRecord | undefined) =>
+    claimCluster({ progress: noProgress }, loaded.scope, stored);
+  const { record: created } = await up(context, { loaded: withoutBlocked, keepFailed: false, wait: false, claim });
   if (blocked) {
     created.config.network = { ...created.config.network, blocked };
     created.plan = makePlan({ ...created, isTemporary: false });

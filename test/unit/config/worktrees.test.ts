@@ -110,9 +110,12 @@ describe.skipIf(noGit)('`worktrees: separate`', () => {
     expect(await selectCluster(at('../x'))).toBe(`${await selectCluster(at('.'))}-x`);
   });
 
-  it.each([[{ name: 'shop' }], [{ name: 'shop', worktrees: 'shared' }]])('is off with %j', async (raw) => {
-    const at = await createCheckouts({ 'devcluster.yml': raw }, '../fix');
-    expect(await selectCluster(at('../fix'))).toBe('shop');
+  it.each([
+    [undefined, 'shop-fix'],
+    ['shared', 'shop'],
+  ])('with the value %s selects %s', async (worktrees, cluster) => {
+    const at = await createCheckouts({ 'devcluster.yml': { name: 'shop', worktrees } }, '../fix');
+    expect(await selectCluster(at('../fix'))).toBe(cluster);
   });
 
   it("selects no cluster in a worktree if it is misspelled, since that could be the main checkout's", async () => {

@@ -22,11 +22,8 @@ interface Circumstances {
 
 /** Renames the project `test`, whose nodes don't run, to `shop`. @returns the warnings of the next `up` */
 async function collectWarnings({ former, scope, env, exists, error }: Circumstances = {}): Promise<string> {
-  const project = await createProject({ '../other/devcluster.yml': {} });
-  const { record } = await stubCluster(project, {}, (each) => {
-    Object.assign(each, former);
-    each.configFolders = each.configFolders?.map((folder) => folder.replace('PARENT', join(project.cwd, '..')));
-  });
+  const project = await createProject();
+  const { record } = await stubCluster(project, {}, (each) => Object.assign(each, former));
   await writeFile(join(project.cwd, 'devcluster.yml'), 'name: shop');
   const warnings: string[] = [];
   const context = {
@@ -38,9 +35,9 @@ async function collectWarnings({ former, scope, env, exists, error }: Circumstan
   return warnings.join('\n');
 }
 
-it("names the file's former cluster, and how to copy its data or remove it", async () => {
+it("names the file's former cluster, and how to copy its data or stop it", async () => {
   expect(await collectWarnings()).toMatch(
-    /^devcluster.yml has also set up the cluster 'test'.*\n {2}devcluster start -c test\n {2}devcluster snapshot save (\S+) -c test\n {2}devcluster snapshot restore --file \S+\/test\/\1\.tar\n.*`devcluster down -c test`\.$/,
+    /^devcluster.yml has also set up the cluster 'test'.*\n {2}devcluster start -c test\n {2}devcluster snapshot save (\S+) -c test\n {2}devcluster snapshot restore --file \S+\/test\/\1\.tar\n.*`devcluster down -c test` stops it, and keeps its data\.$/,
   );
 });
 
@@ -53,12 +50,6 @@ it("frees the former cluster's ports if a conflict has stopped `up`", async () =
   expect(await collectWarnings({ error })).toContain('  devcluster down --keep-data -c test\n  devcluster up\n');
 });
 
-it("doesn't suggest removing a cluster that another project uses", async () => {
-  const warning = await collectWarnings({ former: { configFolders: ['PARENT/other'] } });
-  expect(warning).toMatch(/'test' is also used from .*other/);
-  expect(warning).not.toContain('devcluster down');
-});
-
 it.each<[string, Circumstances]>([
   ['if the cluster exists', { exists: true }],
   ['with -c', { scope: { isClusterNamed: true } }],
@@ -68,7 +59,7 @@ it.each<[string, Circumstances]>([
   ['of a cluster that -c has named', { former: { isNameOverridden: true } }],
   ['of a temporary cluster', { former: { wasTemporary: true } }],
   ["of another file's cluster", { former: { configFile: '/shop/ci.yml' } }],
-  ["of another folder's cluster", { former: { configFolder: '/', configFolders: [] } }],
+  ["of another folder's cluster", { former: { projectFolder: '/' } }],
   ['after a mistake in a definition', { error: new DevclusterError('usage', 'USAGE', 'A mistake') }],
 ])('says nothing %s', async (_, circumstances) => {
   expect(await collectWarnings(circumstances)).toBe('');

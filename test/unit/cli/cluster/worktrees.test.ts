@@ -1,26 +1,23 @@
 /** @module-tag extended */
 // What commands do in several checkouts of a project, with clusters that only exist as records.
 import { realpathSync } from 'node:fs';
-import { copyFile, mkdir, rm, symlink, utimes, writeFile } from 'node:fs/promises';
+import { readFile, rm, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { readLinkedWorktree } from '#support/files/git-worktree';
 import { noProgress } from '#support/logging/progress';
 import { resolveScope } from '../../../../src/cli/cluster/configuration.ts';
 import { resolveProjectName } from '../../../../src/cli/cluster/open-cluster.ts';
-import { findNameConflict } from '../../../../src/cli/cluster/wrong-cluster.ts';
 import type { CommandContext } from '../../../../src/cli/table/spec.ts';
 import type { ClusterContext } from '../../../../src/cluster/context.ts';
-import { listOtherProjects, recordCheckout } from '../../../../src/cluster/state/checkouts.ts';
-import { type ClusterRecord, createRecordStore } from '../../../../src/cluster/state/record.ts';
+import { createRecordStore } from '../../../../src/cluster/state/record.ts';
 import { prepareRun } from '../../../../src/cluster/up/prepare.ts';
 import { loadConfig } from '../../../../src/config/load.ts';
-import { startStubServer } from '../../../support/stub-server.ts';
 import { commitAndAddWorktrees, noGit, runGit } from '../../../support/worktrees.ts';
-import { init } from '../init-repository.ts';
 import { createProject, type Project } from '../recorded-cluster.ts';
-import { type Responses, respondWith, runCommand, runningApp, stubCluster } from '../stubbed-cluster.ts';
+import { type Responses, runCommand, runningApp, stubCluster } from '../stubbed-cluster.ts';
 
-const separate = { worktrees: 'separate' };
+const shared = { worktrees: 'shared' };
 
 /** Creates the project `test`, with the worktrees `../fix` and `in/x`. */
 async function createCheckouts(settings: object = {}) {
@@ -39,13 +36,16 @@ function contextOf(project: Project, globals: object = {}): CommandContext {
   return { ...project, globals, progress: noProgress } as unknown as CommandContext;
 }
 
-async function findOtherCheckouts(context: CommandContext, record: ClusterRecord): Promise<string[]> {
-  return listOtherProjects(record, await resolveScope(context), context.cwd);
+/** Returns the cluster that a command selects in a folder, or the code of its refusal. */
+async function select(project: Project, env: object = {}): Promise<string> {
+  const { stdout } = await runCommand({ ...project, env: { ...project.env, ...env } }, ['trash', 'empty', '--json']);
+  const isRefused = JSON.parse(stdout).error?.code === 'OTHER_PROJECT';
+  return isRefused ? 'OTHER_PROJECT' : (await resolveScope(contextOf(project))).cluster;
 }
 
 describe.skipIf(noGit)("the project's name", () => {
   it("is the main checkout's for a worktree's cluster, before and after that exists", async () => {
-    const { at, up } = await createCheckouts(separate);
+    const { at, up } = await createCheckouts();
     expect(await resolveProjectName(contextOf(at('../fix')))).toBe('test');
     await up('../fix');
     expect(await resolveProjectName(contextOf(at('../fix')))).toBe('test');
@@ -53,175 +53,130 @@ describe.skipIf(noGit)("the project's name", () => {
   });
 
   it('is the name of any other cluster that is selected in a worktree', async () => {
-    const { at } = await createCheckouts(separate);
+    const { at } = await createCheckouts();
     expect(await resolveProjectName(contextOf(at('../fix'), { cluster: 'other' }))).toBe('other');
   });
 
   it("stays that of another project whose cluster has the worktree's name", async () => {
-    const { at, up } = await createCheckouts(separate);
+    const { at, up } = await createCheckouts();
     await writeFile(join(at('..').cwd, 'devcluster.yml'), '{ name: test-fix, nodes: 1 }');
-    const record = await up('..');
-    expect(findNameConflict(await resolveScope(contextOf(at('../fix'))), record)).toMatchObject({
-      warning: `'test-fix' belongs to the project in ${at('..').cwd}`,
-    });
-    await up('../fix');
+    await up('..');
+    expect(await select(at('../fix'))).toBe('OTHER_PROJECT');
     expect(await resolveProjectName(contextOf(at('../fix')))).toBe('test-fix');
   });
 });
 
-describe.skipIf(noGit)('the other checkouts of a cluster', () => {
-  it('include one from before the last `up` and `down --keep-data`', async () => {
-    const { at, records, up } = await createCheckouts();
-    await records.write({ ...(await up('.')), phase: 'kept' });
-    expect(await findOtherCheckouts(contextOf(at('../fix')), await up('../fix'))).toEqual([at('.').cwd]);
-  });
-
-  it('include the only folder in a record of 0.6.0', async () => {
-    const { at, records, up } = await createCheckouts();
-    await records.write({ ...(await up('.')), configFolders: undefined });
-    expect(await findOtherCheckouts(contextOf(at('../fix')), await up('../fix'))).toEqual([at('.').cwd]);
-  });
-
-  it('include the checkout around a worktree that has no file of its own', async () => {
+describe.skipIf(noGit)('a linked worktree', () => {
+  it('has its own cluster by default, also without a file of its own', async () => {
     const { at, up } = await createCheckouts();
-    const record = await up('.');
-    await rm(join(at('in/x').cwd, 'devcluster.yml'));
-    expect(await findOtherCheckouts(contextOf(at('in/x')), record)).toEqual([at('.').cwd]);
+    await up('.');
+    await rm(at('in/x/devcluster.yml').cwd);
+    expect([await select(at('../fix')), await select(at('in/x'))]).toEqual(['test-fix', 'test-x']);
   });
 
-  it('exclude other folders of the same working tree, unless the command finds another file', async () => {
+  it("is refused the main checkout's cluster by DEVCLUSTER_NAME", async () => {
     const { at, up } = await createCheckouts();
-    for (const folder of ['ci', 'docs']) await mkdir(at(folder).cwd);
-    await copyFile(at('devcluster.yml').cwd, at('ci/devcluster.yml').cwd);
-    const record = await up('ci');
-    expect(await findOtherCheckouts(contextOf(at('docs')), record)).toEqual([at('ci').cwd]);
-    for (const path of ['.', 'in/x']) await rm(join(at(path).cwd, 'devcluster.yml'));
-    expect(await findOtherCheckouts(contextOf(at('docs')), record)).toEqual([]);
-    expect(await findOtherCheckouts(contextOf(at('in/x')), record)).toEqual([at('ci').cwd]);
+    await up('.');
+    expect(await select(at('../fix'), { DEVCLUSTER_NAME: 'test' })).toBe('OTHER_PROJECT');
   });
 
   it.each([
-    ['shared', ['.'], ['in/x']],
-    ['separate', [], ['in/x']],
-  ])('include a worktree that has used the file above it, with `worktrees: %s`', async (worktrees, inside, outside) => {
-    const { at, up } = await createCheckouts({ worktrees });
-    await rm(join(at('in/x').cwd, 'devcluster.yml'));
-    const record = await up('in/x');
-    const toFolders = (paths: string[]) => paths.map((path) => at(path).cwd);
-    expect(await findOtherCheckouts(contextOf(at('in/x')), record)).toEqual(toFolders(inside));
-    expect(await findOtherCheckouts(contextOf(at('.')), record)).toEqual(toFolders(outside));
+    ['.', '../fix'],
+    ['../fix', '.'],
+  ])('shares the cluster from %s with %s, without a warning, if the file says so', async (first, second) => {
+    const { at, up } = await createCheckouts(shared);
+    await up(first);
+    expect((await runCommand(at(second), ['trash', 'empty'])).stderr).not.toContain('belongs to');
+    expect(await select(at(second))).toBe('test');
   });
 
-  it("exclude the main checkout once a worktree's own cluster gets a copy of its file", async () => {
-    const { at, up } = await createCheckouts(separate);
-    await rm(at('in/x/devcluster.yml').cwd);
-    await up('in/x');
-    await copyFile(at('devcluster.yml').cwd, at('in/x/devcluster.yml').cwd);
-    expect(await findOtherCheckouts(contextOf(at('in/x')), await up('in/x'))).toEqual([]);
+  it('leaves a shared cluster to the main checkout', async () => {
+    const { at, up } = await createCheckouts(shared);
+    for (const path of ['../fix', '.']) await up(path);
+    expect((await up('in/x')).projectFolder).toBe(at('.').cwd);
   });
+});
 
-  it("include the main checkout if it has run `up` on a nested worktree's own cluster", async () => {
-    const { at, up } = await createCheckouts(separate);
-    const stored = await up('in/x');
-    const loaded = await loadConfig({ cwd: at('.').cwd, env: { DEVCLUSTER_NAME: stored.name } });
-    const record = { ...stored, ...recordCheckout(loaded, stored) };
-    expect(await findOtherCheckouts(contextOf(at('in/x')), record)).toEqual([at('.').cwd]);
-  });
-
-  it("exclude the folder that 0.7.0 has recorded for a worktree's cluster without a file", async () => {
-    const { at, records, up } = await createCheckouts(separate);
-    await rm(at('in/x/devcluster.yml').cwd);
-    const old = { ...(await up('in/x')), nestedWorktree: undefined, configFolders: [at('.').cwd] };
-    await records.write(old);
-    expect(await findOtherCheckouts(contextOf(at('in/x')), (await records.read(old.name))!)).toEqual([]);
-    expect(await findOtherCheckouts(contextOf(at('in/x')), await up('in/x'))).toEqual([]);
-  });
-
-  it('include a worktree that was moved, and not a newer one with its name', async () => {
-    const { at, up } = await createCheckouts();
-    await utimes(at('.git/worktrees/fix/commondir').cwd, 1, 1);
-    const record = await up('../fix');
-    runGit(at('.').cwd, 'worktree', 'move', '../fix', '../moved');
-    expect(await findOtherCheckouts(contextOf(at('.')), record)).toEqual([at('../moved').cwd]);
-    runGit(at('.').cwd, 'worktree', 'remove', '../moved');
-    runGit(at('.').cwd, 'worktree', 'add', '--detach', '../later/fix');
-    expect(await findOtherCheckouts(contextOf(at('.')), record)).toEqual([]);
-  });
-
-  it('exclude folders that are gone, and links to the present one', async () => {
-    const { at } = await createCheckouts();
-    await symlink(at('.').cwd, at('../link').cwd);
-    const record = { configFolders: [at('../gone').cwd, at('../link').cwd] } as unknown as ClusterRecord;
-    expect(await findOtherCheckouts(contextOf(at('.')), record)).toEqual([]);
-  });
-
-  it('exclude the innermost folder around the working directory if no file can be read', async () => {
-    const { at, up } = await createCheckouts();
+describe.skipIf(noGit)('a cluster that worktrees have shared in 0.15.0', () => {
+  /** Leaves the record as that release has written it after an `up` in each of the folders. */
+  async function shareCluster(...paths: string[]) {
+    const { at, records, up } = await createCheckouts();
     await up('.');
-    const record = await up('in/x');
-    expect(await findOtherCheckouts(contextOf(at('in/x'), { config: 'none.yml', cluster: 'test' }), record)).toEqual([
-      at('.').cwd,
-    ]);
+    const file = join(records.paths.cluster('test').folder, 'cluster.json');
+    const { projectFolder: _, repository, writtenBy, ...record } = JSON.parse(await readFile(file, 'utf8'));
+    const configFolders = paths.map((path) => at(path).cwd);
+    const configFolder = configFolders.at(-1)!;
+    const stored = {
+      ...record,
+      writtenBy: { ...writtenBy, version: '0.15.0' },
+      repository: { ...repository, folder: configFolder, path: undefined },
+      configFolder,
+      configFile: join(configFolder, 'devcluster.yml'),
+      configFolders,
+      sharingWorktrees: configFolders.flatMap((folder) => readLinkedWorktree(folder) ?? []),
+    };
+    await writeFile(file, JSON.stringify(stored));
+    return { at, up, selectIn: (...folders: string[]) => Promise.all(folders.map((each) => select(at(each)))) };
+  }
+
+  it('belongs to the main checkout if that has used it', async () => {
+    const { selectIn } = await shareCluster('.', '../fix');
+    expect(await selectIn('.', '../fix')).toEqual(['test', 'test-fix']);
+  });
+
+  it('stays with the main checkout after the worktree of the last `up` is removed', async () => {
+    const { at, selectIn } = await shareCluster('.', '../fix');
+    runGit(at('.').cwd, 'worktree', 'remove', '../fix');
+    runGit(at('..').cwd, 'clone', at('.').cwd, 'clone');
+    expect(await selectIn('.', '../clone')).toEqual(['test', 'OTHER_PROJECT']);
+  });
+
+  it('otherwise stays with the worktree of the last `up`', async () => {
+    const { selectIn } = await shareCluster('in/x', '../fix');
+    expect(await selectIn('../fix', 'in/x', '.')).toEqual(['test', 'test-x', 'OTHER_PROJECT']);
+  });
+
+  it('follows that worktree when it is moved', async () => {
+    const { at, selectIn } = await shareCluster('../fix');
+    runGit(at('.').cwd, 'worktree', 'move', '../fix', '../moved');
+    expect(await selectIn('../moved', '.')).toEqual(['test', 'OTHER_PROJECT']);
+  });
+
+  it('goes to the main checkout once that worktree is removed', async () => {
+    const { at, selectIn } = await shareCluster('../fix');
+    runGit(at('.').cwd, 'worktree', 'remove', '../fix');
+    expect(await selectIn('.')).toEqual(['test']);
+  });
+
+  it("doesn't take the place of a cluster that the worktree has of its own", async () => {
+    const { up, selectIn } = await shareCluster('../fix');
+    await up('../fix');
+    expect(await selectIn('../fix')).toEqual(['test-fix']);
   });
 });
 
 it.skipIf(noGit)("a worktree without its cluster isn't sent to the main checkout's", async () => {
-  const { at, up } = await createCheckouts(separate);
+  const { at, up } = await createCheckouts();
   await up('.');
   const { stderr } = await runCommand(at('../fix'), ['apps']);
   expect(stderr).toContain('This worktree has its own cluster');
   expect(stderr).not.toContain('-c');
 });
 
-describe.skipIf(noGit)('`deploy`', () => {
-  const deploy = async (project: Project, ...args: string[]) =>
-    (await runCommand(project, ['deploy', ...args], { onOutput: (_, interrupt) => interrupt() })).stderr;
-
-  it.each([[[]], [['--watch']]])('with %j warns in a second worktree, and recommends the key', async (args) => {
-    const { at, up } = await createCheckouts();
-    await up('.');
-    expect(await deploy(at('../fix'), ...args)).toContain(
-      `warning: 'test' belongs to the project in ${at('.').cwd}. To give this worktree its own cluster, add \`worktrees: separate\` to devcluster.yml\n`,
-    );
-  });
-
-  it("doesn't recommend the key in the main checkout", async () => {
-    const { at, up } = await createCheckouts();
-    await up('../fix');
-    expect(await deploy(at('.'))).toContain(`warning: 'test' belongs to the project in ${at('../fix').cwd}\n`);
-  });
-
-  it("doesn't warn in the cluster's own folder, with -c, or for a target", async () => {
-    const { at, up } = await createCheckouts();
-    await up('.');
-    const target = await startStubServer(respondWith({}));
-    for (const [path, ...args] of [['.'], ['../fix', '-c', 'test'], ['../fix', '--target', target]])
-      expect((await runCommand(at(path!), ['deploy', '--dry-run', ...args])).stderr).not.toContain('belongs to');
-  });
-});
-
 describe.skipIf(noGit)('a command that replaces or deletes data', () => {
   const lines = ['trash empty', 'trash restore /db', 'remove /web', 'snapshot restore --file none.tar'];
-  const run = async (project: Project, line: string, env: object = {}) =>
+  const run = async (project: Project, line: string) =>
     (
-      await runCommand({ ...project, env: { ...project.env, ...env } }, line.split(' '), {
+      await runCommand(project, line.split(' '), {
         onOutput: (_, stop) => stop(),
       })
     ).stderr;
   const withWeb = { '/v2/apps/web': { app: runningApp('/web') }, '/v2/apps': { apps: [runningApp('/web')] } };
 
-  it.each(lines)("names its cluster, and warns if that is another checkout's: %s", async (line) => {
-    const { at, up } = await createCheckouts(separate);
+  it.each(lines)('names its cluster, and its owner if that is elsewhere: %s', async (line) => {
+    const { at, up } = await createCheckouts();
     await up('.', withWeb);
-    await rm(join(at('in/x').cwd, 'devcluster.yml'));
     expect(await run(at('.'), line)).toMatch(/^Using the cluster 'test'\.\n/);
-    for (const [path, own] of [
-      ['../fix', 'test-fix'],
-      ['in/x', 'test-x'],
-    ])
-      expect(await run(at(path!), line, { DEVCLUSTER_NAME: 'test' })).toContain(
-        `warning: DEVCLUSTER_NAME selects 'test', not '${own}' of the configuration file. 'test' belongs to the project in ${at('.').cwd}\n`,
-      );
     expect(await run(at('..'), `${line} -c test`)).toContain(`Using the cluster 'test' of ${at('.').cwd}.\n`);
   });
 });
@@ -231,7 +186,7 @@ describe.skipIf(noGit)('a worktree without a file of its own', () => {
     [{ apps: ['marathon.json'] }, 'The definitions are read from'],
     [{ apps: [{ command: 'cat marathon.json' }] }, 'The command of `apps` runs from'],
   ])('warns that %j uses the main checkout, which does not', async (settings, step) => {
-    const { at, up } = await createCheckouts({ ...separate, ...settings });
+    const { at, up } = await createCheckouts(settings);
     for (const name of ['devcluster.yml', 'marathon.json']) await rm(join(at('in/x').cwd, name));
     for (const path of ['.', 'in/x']) await up(path);
     const { stderr } = await runCommand(at('in/x'), ['diff']);
@@ -245,34 +200,24 @@ describe.skipIf(noGit)("a worktree's cluster", () => {
   // The cluster has another runtime, so nothing is started.
   const tryUp = async (project: Project) => (await runCommand(project, ['up', '--runtime', 'docker'])).stderr;
 
-  it.each(['../fix', '../later/fix'])('is taken over by a new worktree in %s with one warning', async (path) => {
-    const { at, up } = await createCheckouts(separate);
+  it.each(['../fix', '../later/fix'])('is taken over by a new worktree in %s, which says so once', async (path) => {
+    const { at, up } = await createCheckouts();
     await utimes(at('.git/worktrees/fix/commondir').cwd, 1, 1);
     await up('../fix');
     runGit(at('.').cwd, 'worktree', 'remove', '../fix');
     runGit(at('.').cwd, 'worktree', 'add', '--detach', path);
     expect(await tryUp(at(path))).toContain(
-      `'test-fix' has the apps and data of the removed worktree ${at('../fix').cwd}\n`,
+      `This folder takes over 'test-fix', with the apps and data of the project that was in ${at('../fix').cwd}.\n`,
     );
     await up(path);
-    expect(await tryUp(at(path))).not.toContain('warning');
-  });
-
-  it('that is shared names a removed worktree only to a checkout that is new to it', async () => {
-    const { at, up } = await createCheckouts();
-    for (const path of ['.', '../fix']) await up(path);
-    runGit(at('.').cwd, 'worktree', 'remove', '../fix');
-    expect(await tryUp(at('in/x'))).toContain(
-      `'test' has the apps and data of the project that was in ${at('../fix').cwd}\n`,
-    );
-    expect(await tryUp(at('.'))).not.toContain('warning');
+    expect(await tryUp(at(path))).not.toMatch(/warning|takes over/);
   });
 
   it('stays its own after a move', async () => {
-    const { at, up } = await createCheckouts(separate);
+    const { at, up } = await createCheckouts();
     await up('../fix');
     runGit(at('.').cwd, 'worktree', 'move', '../fix', '../moved');
-    expect(await tryUp(at('../moved'))).not.toContain('warning');
+    expect(await tryUp(at('../moved'))).not.toMatch(/warning|takes over/);
   });
 
   it.each([
@@ -280,7 +225,7 @@ describe.skipIf(noGit)("a worktree's cluster", () => {
     ['in/x', '.', false],
     ['in/x', 'in/x/data', true],
   ])("that writes to %s, while the main checkout's mounts %s, warns: %s", async (own, other, warns) => {
-    const { at, up } = await createCheckouts(separate);
+    const { at, up } = await createCheckouts();
     const mount = (path: string) => ({
       container: { type: 'MESOS', volumes: [{ hostPath: at(path).cwd, containerPath: 'files', mode: 'RW' }] },
     });
@@ -296,7 +241,7 @@ describe.skipIf(noGit)("a worktree's cluster", () => {
     [{}, true],
     [{ wasTemporary: true }, false],
   ] as const)('that writes to a Docker volume of a cluster with %j warns: %s', async (fields, warns) => {
-    const { at, records, up } = await createCheckouts(separate);
+    const { at, records, up } = await createCheckouts();
     const external = { name: 'uploads', provider: 'dvdi', options: { 'dvdi/driver': 'local' } };
     const mount = { container: { type: 'MESOS', volumes: [{ external, containerPath: 'files', mode: 'RW' }] } };
     await records.write({ ...(await up('.', { '/v2/apps': { apps: [runningApp('/web', mount)] } })), ...fields });
@@ -308,26 +253,23 @@ describe.skipIf(noGit)("a worktree's cluster", () => {
   });
 
   it('ignores fixed ports in later `up`s too', async () => {
-    const { up } = await createCheckouts({ ...separate, ports: { marathon: 18080 } });
+    const { up } = await createCheckouts({ ports: { marathon: 18080 } });
     await up('../fix');
     expect((await up('../fix')).config.ports).toEqual({});
   });
 
   it("gets new addresses for its kept data if the apps' fixed ports have changed", async () => {
-    const { at, records, up } = await createCheckouts(separate);
+    const { at, records, up } = await createCheckouts();
     await records.write({ ...(await up('../fix')), phase: 'kept' });
     const network = { fixedPorts: [8080] };
-    await writeFile(
-      join(at('../fix').cwd, 'devcluster.yml'),
-      JSON.stringify({ name: 'test', nodes: 1, ...separate, network }),
-    );
+    await writeFile(join(at('../fix').cwd, 'devcluster.yml'), JSON.stringify({ name: 'test', nodes: 1, network }));
     const context = { records, detectDocker: async () => undefined, progress: noProgress } as unknown as ClusterContext;
     const loaded = await loadConfig({ cwd: at('../fix').cwd, env: {} });
     expect((await prepareRun(context, { loaded, keepFailed: false, wait: false })).record.needsNewAddresses).toBe(true);
   });
 
   it('is listed with its folder, also after a move', async () => {
-    const { at, up } = await createCheckouts(separate);
+    const { at, up } = await createCheckouts();
     for (const path of ['.', '../fix']) await up(path);
     runGit(at('.').cwd, 'worktree', 'move', '../fix', '../moved');
     const { stdout } = await runCommand(at('.'), ['list']);
@@ -335,19 +277,13 @@ describe.skipIf(noGit)("a worktree's cluster", () => {
   });
 
   it('is named by `prune` only once its worktree is removed, and stays', async () => {
-    const { at, records, up } = await createCheckouts(separate);
+    const { at, records, up } = await createCheckouts();
     for (const path of ['.', '../fix', 'in/x']) await up(path);
     runGit(at('.').cwd, 'worktree', 'move', 'in/x', '../moved');
     await rm(at('../fix').cwd, { recursive: true });
     expect((await runCommand(at('.'), ['prune', '--yes'])).stdout).toBe(
-      `Nothing was removed.\ntest-fix: its worktree ${at('../fix').cwd} is gone; \`devcluster down -c test-fix\` removes the cluster.\n`,
+      `Nothing was removed.\ntest-fix: its worktree ${at('../fix').cwd} is gone; \`devcluster down -c test-fix --delete-data\` deletes the cluster with its data.\n`,
     );
     expect(await records.names()).toEqual(['test', 'test-fix', 'test-x']);
   });
-});
-
-it.each([[['--yes']], [['--from', '.']]])('`init` with %j writes the key as a comment', async (args) => {
-  const { text, config } = await init({ 'marathon.json': { id: '/web', cmd: 'serve' } }, ...args);
-  expect(text).toContain('\n# worktrees: separate');
-  expect(config.worktrees).toBeUndefined();
 });

@@ -170,7 +170,7 @@ describe('without --build', () => {
       ),
       stdout: 'Wrote devcluster.yml for 1 app. Check the open item, then run: devcluster up\n',
       text: expect.stringMatching(
-        /\nversion: 1\nname: shop\n# worktrees: .*\napps: \[web\.json\]\n# strict: .*\nsamples: false\nruntime: docker\n\nnetwork:\n {2}allowed: \[\] .*\n$/,
+        /\nversion: 1\nname: shop\napps: \[web\.json\]\n# strict: .*\nsamples: false\nruntime: docker\n\nnetwork:\n {2}allowed: \[\] .*\n$/,
       ),
     });
   });

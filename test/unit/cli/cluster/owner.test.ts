@@ -1,4 +1,5 @@
 import { execSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { createRecordStore } from '../../../../src/cluster/state/record.ts';
@@ -8,23 +9,31 @@ import { runCommand, stubCluster } from '../stubbed-cluster.ts';
 
 const commit = 'git add . && git -c user.name=a -c user.email=a@example.com commit -qm';
 
-/** Creates the repositories `shop` and `blog`, which both select the cluster that `shop` has set up. */
-async function createRepositories(script = 'true') {
+/**
+ * Creates the repositories `shop` and `blog`, which both select the cluster that `shop` has set up.
+ * @param script runs after that `up`, and `before` ahead of it
+ */
+async function createRepositories(script = 'true', before = 'true') {
   const project = await createProject({ '../blog/devcluster.yml': { name: 'test' } });
   const at = (name: string) => join(project.cwd, '..', name);
-  await stubCluster(project, {});
   for (const name of ['shop', 'blog']) execSync(`git init -q && ${commit} ${name}`, { cwd: at(name) });
+  execSync(before, { cwd: at('.'), stdio: 'pipe' });
+  await stubCluster(project, {});
   execSync(script, { cwd: at('.'), stdio: 'pipe' });
   const records = createRecordStore(project.env);
+  const file = join(records.paths.cluster('test').folder, 'cluster.json');
   return {
     at,
     records,
     env: project.env,
-    setUpFrom: async (...names: string[]) => {
+    /** Rewrites the record as 0.14.0 has left it after an `up` in each of the folders. */
+    setUpFrom: (...names: string[]) => {
       const configFolders = names.map(at);
       const configFolder = configFolders.at(-1);
       const configFile = configFolder && join(configFolder, 'devcluster.yml');
-      await records.write({ ...(await records.read('test'))!, configFolders, configFolder, configFile });
+      const { projectFolder: _, repository: __, ...record } = JSON.parse(readFileSync(file, 'utf8'));
+      const writtenBy = { ...record.writtenBy, version: '0.14.0' };
+      writeFileSync(file, JSON.stringify({ ...record, configFolders, configFolder, configFile, writtenBy }));
     },
     findRefusal: async (folder: string, line = 'restart-app /web') => {
       const { error } = JSON.parse(
@@ -41,7 +50,7 @@ it.each(['up', 'deploy', 'down --delete-data', 'remove /web --yes'])(
     const { at, findRefusal } = await createRepositories();
     expect(await findRefusal('blog', line)).toBe(
       `The cluster 'test' belongs to the project in ${at('shop')}\n` +
-        'To give this project its own cluster, set `name: blog` in devcluster.yml.\n' +
+        'To give this project its own cluster, set `name: blog` in devcluster.yml, or export DEVCLUSTER_NAME=blog.\n' +
         "With `-c test`, the command changes that project's apps and data, and `up` takes its cluster over.",
     );
   },
@@ -62,19 +71,57 @@ const setOrigins = (own: string, other: string) =>
   `git -C shop remote add origin ${own} && git -C blog remote add origin ${other}`;
 
 it.each([
-  ['a clone', 'rm -rf blog && git clone -q shop blog', false],
-  ['a worktree', 'rm -rf blog && git -C shop worktree add -q ../blog', false],
-  ['a clone by another protocol', setOrigins('git@example.com:a/b.git', 'https://me:token@example.com/a/b'), false],
-  ['a clone by another port', setOrigins('ssh://git@example.com:2222/a/b.git', 'https://example.com/a/b/'), false],
-  ['another repository of that server', setOrigins('git@example.com:a/b.git', 'git@example.com:a/c.git'), true],
-  ['a project outside git', 'rm -rf blog/.git', true],
-  ['any project, if only a missing folder is recorded', 'rm -rf shop', false],
-  ['a fork', `${clone} && ${setOrigins('git@example.com:a/b.git', 'git@example.com:me/b.git')}`, false],
-  ['a copy of a template', `${clone} && ${setOrigins('git@example.com:a/b.git', 'git@example.com:a/c.git')}`, true],
-  ['a remote of another name', `${setOrigins('x:a/b', 'x:a/b')} && git -C blog remote rename origin up`, false],
-])('decides on %s', async (_, script, isRefused) => {
-  const { findRefusal } = await createRepositories(script);
-  expect((await findRefusal('blog')) !== undefined).toBe(isRefused);
+  ['a second clone', 'rm -rf blog && git clone -q shop blog', 'blog'],
+  ['a submodule', 'git -C shop -c protocol.file.allow=always submodule add -q ../blog', 'shop/blog'],
+  ['a second project of the repository', 'mkdir shop/api && cp shop/devcluster.yml shop/api', 'shop/api'],
+  ['a project outside git', 'rm -rf blog/.git', 'blog'],
+])('refuses %s', async (_, script, folder) => {
+  const { at, findRefusal } = await createRepositories(script);
+  expect(await findRefusal(folder)).toContain(`belongs to the project in ${at('shop')}\n`);
+});
+
+it('refuses a second clone that has `worktrees: shared`', async () => {
+  const share = `echo '{ name: test, worktrees: shared }' > blog/devcluster.yml`;
+  const { findRefusal } = await createRepositories(`rm -rf blog && git clone -q shop blog && ${share}`);
+  expect(await findRefusal('blog')).toBeDefined();
+});
+
+describe("once the owner's folder is gone", () => {
+  it.each([
+    ['a clone', 'rm -rf blog && git clone -q shop blog', false],
+    ['a clone by another protocol', setOrigins('git@example.com:a/b.git', 'https://me:token@example.com/a/b'), false],
+    ['a clone by another port', setOrigins('ssh://git@example.com:2222/a/b.git', 'https://example.com/a/b/'), false],
+    ['another repository of that server', setOrigins('git@example.com:a/b.git', 'git@example.com:a/c.git'), true],
+    ['a project outside git', 'rm -rf blog/.git', true],
+    ['a fork', `${clone} && ${setOrigins('git@example.com:a/b.git', 'git@example.com:me/b.git')}`, false],
+    ['a copy of a template', `${clone} && ${setOrigins('git@example.com:a/b.git', 'git@example.com:a/c.git')}`, true],
+    ['a remote of another name', `${setOrigins('x:a/b', 'x:a/b')} && git -C blog remote rename origin up`, false],
+  ])('decides on %s', async (_, before, isRefused) => {
+    const { findRefusal } = await createRepositories('rm -rf shop', before);
+    expect((await findRefusal('blog')) !== undefined).toBe(isRefused);
+  });
+
+  it('refuses another project of the same repository', async () => {
+    const script = 'mv shop moved && mkdir moved/api && cp moved/devcluster.yml moved/api';
+    const { at, findRefusal } = await createRepositories(script);
+    expect(await findRefusal('moved/api', 'up')).toContain(`the project that was in ${at('shop')}`);
+  });
+
+  it('gives the cluster to the first clone that deploys, and says so', async () => {
+    const { at, env, findRefusal } = await createRepositories(
+      'git clone -q shop a && git clone -q shop b && rm -rf shop',
+    );
+    expect((await runCommand({ env, cwd: at('a') }, ['deploy'])).stderr).toContain(
+      `This folder takes over 'test', with the apps and data of the project that was in ${at('shop')}.\n`,
+    );
+    expect(await findRefusal('b')).toContain(`the project in ${at('a')}`);
+  });
+
+  it('accepts any project if 0.14.0 has only recorded that folder', async () => {
+    const { setUpFrom, findRefusal } = await createRepositories('rm -rf shop');
+    setUpFrom('shop');
+    expect(await findRefusal('blog')).toBeUndefined();
+  });
 });
 
 it.each([
@@ -82,31 +129,21 @@ it.each([
   ['a folder outside git', 'rm -rf blog/.git', false],
   ['a repository, if the file of the cluster is outside git', 'rm -rf shop/.git', false],
 ])('without a file, decides on %s', async (_, script, isRefused) => {
-  const { env, findRefusal } = await createRepositories(`rm blog/devcluster.yml && ${script}`);
+  const { env, findRefusal } = await createRepositories('rm blog/devcluster.yml', script);
   Object.assign(env, { DEVCLUSTER_NAME: 'test' });
   const advice = expect.stringMatching(/unset DEVCLUSTER_NAME and run `devcluster init -c blog`/);
   expect(await findRefusal('blog')).toEqual(isRefused ? advice : undefined);
 });
 
-it('accepts a worktree that finds the same file, above several repositories', async () => {
-  const { at, env, records, findRefusal } = await createRepositories(
-    `rm -rf shop/.git && cd blog && mv devcluster.yml other && ${commit} moved && git worktree add -q ../shop/fix`,
-  );
-  expect(await findRefusal('shop/fix')).toBeUndefined();
-  await records.remove('test');
-  await openHandover(env, 'test').write({ projectFolder: at('shop/fix'), snapshot: 'down-1' });
-  expect(await findRefusal('shop')).toBeUndefined();
-});
-
 it('keeps the owner after the clone of the latest `up` was deleted', async () => {
   const { at, setUpFrom, findRefusal } = await createRepositories();
-  await setUpFrom('shop', 'deleted');
+  setUpFrom('shop', 'deleted');
   expect(await findRefusal('blog')).toContain(at('shop'));
 });
 
 it('gives a cluster that two repositories have set up to the later one', async () => {
   const { at, setUpFrom, findRefusal } = await createRepositories();
-  await setUpFrom('shop', 'blog');
+  setUpFrom('shop', 'blog');
   expect([await findRefusal('blog'), await findRefusal('shop')]).toEqual([
     undefined,
     expect.stringContaining(at('blog')),
@@ -116,7 +153,14 @@ it('gives a cluster that two repositories have set up to the later one', async (
 describe('a free cluster', () => {
   async function deployFromShop(script?: string) {
     const repositories = await createRepositories(script);
-    await repositories.setUpFrom();
+    const { records } = repositories;
+    const unclaimed = {
+      projectFolder: undefined,
+      repository: undefined,
+      configFolder: undefined,
+      configFile: undefined,
+    };
+    await records.write({ ...(await records.read('test'))!, ...unclaimed });
     Object.assign(repositories.env, { DEVCLUSTER_NAME: 'test' });
     expect(await repositories.findRefusal('shop', 'deploy')).toBeUndefined();
     return repositories;
@@ -158,7 +202,6 @@ describe('a free cluster', () => {
   it.each([
     ['is moved', 'mv shop moved', 'moved'],
     ['becomes a repository', `cd shop && git init -q && ${commit} first`, 'shop'],
-    ['gets a worktree', `cd shop && git init -q && ${commit} first && git worktree add -q ../fix`, 'fix'],
   ])('stays with a project outside git that %s', async (_, script, own) => {
     const { at, findRefusal } = await deployFromShop('rm -rf shop/.git');
     execSync(script, { cwd: at('.') });

@@ -1,10 +1,9 @@
 // Every command and action is classified here, so that a new one can't act on another project's cluster in silence.
 import { execSync } from 'node:child_process';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { exitCodes } from '#support/errors';
 import { commands } from '../../../../src/cli/commands.ts';
-import { runCli } from '../../../../src/cli/run-cli.ts';
 import { createProcessOwner } from '../../../../src/cluster/state/owner.ts';
 import { createRecordStore, newRecord } from '../../../../src/cluster/state/record.ts';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
@@ -73,6 +72,7 @@ async function createMisledProject(variables: object = {}, fields: object = {}) 
   await createRecordStore(env).write({
     ...record,
     ...fields,
+    projectFolder: configFolder,
     configFolder,
     configFile: join(configFolder, 'devcluster.yml'),
   });
@@ -141,74 +141,4 @@ it('warns in a repository that has no configuration file', async () => {
   execSync('rm devcluster.yml && git init -q', { cwd });
   const { stderr } = await runCommand({ cwd, env }, ['scale', '/web', '1']);
   expect(stderr).toContain(`belongs to the project in ${configFolder}`);
-});
-
-describe('in a second folder that selects the cluster', () => {
-  const commit = 'git add . && git -c user.name=a -c user.email=a@example.com commit -q --allow-empty -m';
-  const clone = 'git clone -q . ../second';
-  const copy = 'mkdir ../second && cp devcluster.yml ../second && cd ../second';
-
-  /** Runs `setup` in the cluster's own project, and then the command in `folder`. */
-  async function readStderr(line: string, { setup = clone, folder = '../second', isTTY = false } = {}) {
-    const { env, configFolder } = await createMisledProject();
-    execSync(`git init -q && ${commit} first && ${commit} second && ${setup}`, { cwd: configFolder });
-    let stderr = '';
-    await runCli(line.split(' '), {
-      programName: 'devcluster',
-      cwd: join(configFolder, folder),
-      env,
-      stdout: { write() {} },
-      stderr: { write: (text) => (stderr += text), isTTY },
-      setCommandAdapter() {},
-      handleInterrupts: () => new AbortController().signal,
-    });
-    return stderr;
-  }
-
-  const isWarned = async (...args: Parameters<typeof readStderr>) =>
-    (await readStderr(...args)).includes('belongs to the project');
-
-  const shallowClone = 'git clone -q --depth 1 "file://$PWD" ../second';
-  it.each([
-    ['a clone', `${clone} && git -C ../second remote remove origin`, false],
-    ['a worktree', 'git worktree add -q ../second', false],
-    ['a shallow clone of a dropped commit', `${shallowClone} && ${commit} new --amend`, false],
-    ['another repository', `${copy} && git init -q && ${commit} own`, true],
-    ['a folder outside git', copy, true],
-  ])('a hidden name in %s leads to a warning or a refusal', async (_, checkout, refuses) => {
-    const setup = `${checkout} && echo 'name: own' > ../second/devcluster.yml`;
-    const stderr = await readStderr('scale /web 1', { setup });
-    expect(stderr.includes('unset DEVCLUSTER_NAME')).toBe(refuses);
-    expect(stderr.includes("not 'own' of the configuration file")).toBe(!refuses);
-  });
-
-  it.each([
-    ['exec /web -- true', false, false],
-    ['job run -- true', false, false],
-    ['exec -q /web -- true', true, false],
-    ['job run -q -- true', true, false],
-    ['exec /web -- true', true, true],
-    ['scale -q /web 1', false, true],
-  ])('`%s` in a clone (terminal: %s) warns: %s', async (line, isTTY, warns) => {
-    expect(await isWarned(line, { isTTY })).toBe(warns);
-  });
-
-  it.each([
-    [
-      'a shallow clone with its own commit',
-      `git clone -q --depth 1 "file://$PWD" ../second && cd ../second && ${commit} own`,
-    ],
-    ['a worktree', 'git worktree add -q ../second'],
-  ])("`exec` doesn't warn in %s", async (_, setup) => {
-    expect(await isWarned('exec /web -- true', { setup })).toBe(false);
-  });
-
-  it.each([
-    ['another repository', { setup: `${copy} && git init -q && ${commit} own` }],
-    ['a folder outside git', { setup: copy }],
-    ['another project of the repository', { setup: 'mkdir api && cp devcluster.yml api', folder: 'api' }],
-    ['a clone whose own name is hidden', { setup: `${clone} && echo 'name: own' > ../second/devcluster.yml` }],
-  ])('`exec` warns in %s', async (_, options) => {
-    expect(await isWarned('exec -q /web -- true', options)).toBe(true);
-  });
 });
