@@ -20,7 +20,6 @@ describe.skipIf(none)('PostgreSQL in Docker', () => {
   const programs = ['/usr', '/etc/passwd'].map((path) => ({ hostPath: path, containerPath: path, mode: 'RO' }));
   testLostData({
     workspace: () => workspace,
-    skipsCommandVariants: true,
     prepare: "cd /var/db; [ -d data/db ] || chown 65534 data; as='setpriv --reuid 65534 --regid 65534 --clear-groups'",
     container: (volume) => ({
       type: 'DOCKER',

@@ -1,9 +1,7 @@
 /** @module-tag release */
 // An upstream agent deletes a volume with its app, so each way of removing an app has to keep the data itself.
 import { execFileSync } from 'node:child_process';
-import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { type AddressInfo, createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -70,47 +68,23 @@ describe.skipIf(none)(title, () => {
   });
   afterAll(() => workspace?.close());
 
-  /** An invalid definition is refused before the database stops, but a lock only afterwards. */
-  const lockWeb = async () => {
-    write('web.json', { ...web, id: '/refused/web', healthChecks: neverReady });
-    const { child, ended } = workspace.spawn('deploy', 'web.json');
-    onTestFinished(async () => {
-      child.kill('SIGINT');
-      await ended;
-      await run('remove /refused/web --force --yes');
-    });
-    let stderr = '';
-    child.stderr?.on('data', (chunk) => (stderr += chunk));
-    await expect.poll(() => stderr).toContain(': running');
-  };
   it.each([
-    { group: 'deployed', line: 'deploy', next: web, code: 0, isRemoved: true },
-    { group: 'unawaited', line: 'deploy --no-wait', next: web, code: 0, isRemoved: true },
-    { group: 'up', line: 'up', next: web, code: 0, isRemoved: true },
-    { group: 'undone', line: 'deploy --rollback', next: brokenWeb, code: 7, isRemoved: false },
-    { group: 'refused', line: 'deploy', prepare: lockWeb, next: web, code: 6, isRemoved: false },
-  ])("survives a group's update: $group", async ({ group, line, prepare, next, code, isRemoved }) => {
+    { group: 'deployed', line: 'deploy', next: web, code: 0 },
+    { group: 'undone', line: 'deploy --rollback', next: brokenWeb, code: 7 },
+  ])("stays with its app if its group's file lacks that: $line", async ({ group, line, next, code }) => {
     const app = `/${group}/db`;
     await deploy(group, [web, createDatabase(group)]);
     await workspace.spawn('exec', app, '--', 'sh', '-c', writeRows);
-    await prepare?.();
+    const readTaskIds = async () =>
+      (await observe(workspace).apps()).find(({ id }) => id === app)?.tasks?.map(({ id }) => id);
+    const taskIds = await readTaskIds();
     const { stderr } = await deploy(group, [next], line, code);
-    expect(stderr.includes(`Marathon starts ${app} again`)).toBe(prepare === lockWeb);
-    expect(stderr).toContain(`Removing ${app} moves its data to the trash`);
-    expect(stderr).not.toMatch(/may be left stopped|could not be rolled back/);
-    expect((await listIds()).includes(app)).toBe(!isRemoved);
-    if (isRemoved) await run(`trash restore ${app}`);
+    expect(stderr).toContain(`${app} still runs`);
+    expect(stderr).not.toContain('could not be rolled back');
+    expect([await readTaskIds()]).toEqual([taskIds ?? expect.fail('The app has no tasks')]);
     await expectRows(app);
   });
 
-  const addEntry = async (apps: object[]) => {
-    // A nested group's definition can only give a new app the role that its top-level group enforces.
-    const { marathon } = (await observe(workspace).status()).endpoints;
-    await httpJson(`${marathon}/v2/groups/catalog`, { method: 'PUT', json: { enforceRole: true } });
-    write('stack/README.md', '---\nsummary: A store\n---\n');
-    write('stack/docker.yml', { id: 'stack', apps });
-    return run('catalog add ./stack');
-  };
   const deployDatabase = (group: string) => () => deploy(group, [createDatabase(group)]);
   const startEndlessDeployment = async () => {
     await deploy('endless', [web]);
@@ -128,12 +102,6 @@ describe.skipIf(none)(title, () => {
   it.each([
     ['remove --no-wait', '/hasty/db', deployDatabase('hasty'), () => run('remove /hasty/db --no-wait --yes')],
     ['samples remove', '/samples/db', deployDatabase('samples'), () => run('samples remove --yes')],
-    [
-      "an entry's upgrade",
-      '/catalog/stack/db',
-      () => addEntry([web, createDatabase('catalog')]),
-      () => addEntry([web]),
-    ],
     ["the console's Undo", '/endless/db', startEndlessDeployment, undoInConsole],
   ])('comes back from the trash after %s', async (_, app, create, remove) => {
     await create();
@@ -149,7 +117,8 @@ describe.skipIf(none)(title, () => {
     await deploy('renamed', [createDatabase('renamed')]);
     await workspace.spawn('exec', '/renamed/db', '--', 'sh', '-c', writeRows);
     const { stderr } = await deploy('renamed', [{ ...createDatabase('renamed'), id: 'store' }]);
-    expect(stderr).toContain('trash restore /renamed/db --as /renamed/store');
+    expect(stderr).toContain('trash restore /renamed/db --as NEW_ID');
+    await run('remove /renamed/db --yes');
     await run('trash restore /renamed/db --as /renamed/store');
     await expectRows('/renamed/store');
   });
@@ -177,46 +146,6 @@ describe.skipIf(none)(title, () => {
     await httpJson(`${marathon}/v2/groups/halted?force=true`, { method: 'DELETE' });
     expect(stderr).toContain("'deploy /halted' has failed, and its rollback may be unfinished");
     expect(stderr).not.toContain("'deploy /halted' goes on");
-  });
-
-  it("stays with its app if a group's update comes from --watch", async () => {
-    await deploy('watched', [web, createDatabase('watched')]);
-    await workspace.spawn('exec', '/watched/db', '--', 'sh', '-c', writeRows);
-    write('group.json', { id: '/watched', enforceRole: true, apps: [web] });
-    const { child, ended } = workspace.spawn('deploy', '--watch');
-    onTestFinished(async () => {
-      child.kill('SIGINT');
-      await ended;
-    });
-    let stderr = '';
-    child.stderr?.on('data', (chunk) => (stderr += chunk));
-    await expect.poll(() => stderr).toContain('Not deployed: that would remove /watched/db');
-    await expectRows('/watched/db');
-  });
-
-  it("runs again after Ctrl-C during the pull for its group's update", async () => {
-    await deploy('pulled', [web, createDatabase('pulled')]);
-    await workspace.spawn('exec', '/pulled/db', '--', 'sh', '-c', writeRows);
-    // This registry never responds.
-    const registry = createServer((socket) => socket.on('error', () => {}).unref()).listen(0, '127.0.0.1');
-    onTestFinished(() => void registry.close());
-    await once(registry, 'listening');
-    const host = `127.0.0.1:${(registry.address() as AddressInfo).port}`;
-    const image = `${host}/web:1`;
-    // The command only pulls an image itself if it has a login.
-    write('login/config.json', { auths: { [host]: { auth: btoa('user:example') } } });
-    write('group.json', {
-      id: '/pulled',
-      enforceRole: true,
-      apps: [{ ...web, container: { type: 'DOCKER', docker: { image } } }],
-    });
-    const { child, ended } = workspace
-      .with({ env: { DOCKER_CONFIG: join(workspace.folder, 'login') } })
-      .spawn('deploy');
-    await once(registry, 'connection');
-    child.kill('SIGINT');
-    expect(await ended).toMatchObject({ code: 130, stderr: expect.stringContaining('starts /pulled/db again') });
-    await expectRows('/pulled/db');
   });
 
   it("gets its group's dependencies, subgroups and enforceRole back with a rollback", async () => {

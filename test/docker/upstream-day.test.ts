@@ -300,12 +300,9 @@ async function removeAndRestoreDatabase(workspace: DockerWorkspace): Promise<voi
   });
 }
 
-async function dropDatabaseFromGroup(workspace: DockerWorkspace): Promise<void> {
-  await workspace.spawn('trash', 'empty', '--json').json();
+async function deployGroupWithoutDatabase(workspace: DockerWorkspace): Promise<void> {
   write(workspace, 'group.json', { id: '/catalog', apps: [{ id: 'other', cmd: 'true', instances: 0 }] });
   await workspace.spawn('deploy', 'group.json', '--yes', '--json').json();
-  expect(await findApp(workspace, database)).toBeUndefined();
-  await workspace.spawn('trash', 'restore', database, '--json').json();
   expect(await listNotes(workspace)).toEqual(allNotes);
 }
 
@@ -388,7 +385,7 @@ describe.skipIf(none)(title, { timeout: 10 * deadlineMs }, () => {
     await stopAndStart(workspace);
     await interruptRestore(workspace);
     await removeAndRestoreDatabase(workspace);
-    await dropDatabaseFromGroup(workspace);
+    await deployGroupWithoutDatabase(workspace);
     await restartPod(workspace);
     await checkOtherUser(workspace);
     await returnToEmbeddedServers(workspace);

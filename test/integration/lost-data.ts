@@ -34,8 +34,6 @@ interface Setting {
   prepare: string;
   /** The container with this persistent volume. */
   container(volume: object): object;
-  /** Whether to leave out the ways that only differ in what the command line does before the same removal. */
-  skipsCommandVariants?: boolean;
 }
 
 const small = { cpus: 0.1, mem: 64 };
@@ -92,59 +90,19 @@ export function testLostData(setting: Setting): void {
     await sql("create table if not exists notes as select 'precious'");
   });
 
-  test('`up` names a database that was dropped from a group, and how to get it back', async () => {
+  test("`up` keeps a database that its group's file lacks, and says how to remove it", async () => {
     await group(web);
-    const dropped = await setting.workspace().spawn('up');
-    expect(dropped.stdout).toMatch(/only apps were changed.*Removed: \/gr\/db/s);
-    await restores(dropped);
-  });
-
-  test('`deploy --rollback` restores the data by itself', async () => {
-    await group({ ...web, cmd: 'exit 1', healthChecks: [{ protocol: 'TCP' }], backoffSeconds: 0 });
-    const failed = await setting.workspace().spawn('deploy', '--rollback', 'gr.json');
-    expect([failed.code, failed.stderr]).toEqual([7, expect.stringContaining('The data of /gr/db is restored')]);
+    const { stderr } = await setting.workspace().spawn('up');
+    expect(stderr).toMatch(/\/gr\/db still runs, but this project no longer lists it.*remove \/gr\/db/);
     await seesRows();
   });
 
-  if (!setting.skipsCommandVariants) {
-    test('`diff` and `deploy` name the data that goes, and a removed app is not reported as deployed', async () => {
-      await group(web, { ...web, id: 'new' });
-      expect((await run('diff', 'gr.json')).stdout).toMatch(
-        /db is removed, and its data moves.*trash restore \/gr\/db/s,
-      );
-      const deployed = await run('deploy', 'gr.json');
-      expect(deployed.stdout).toMatch(/^deployed: \/gr\/new(, \/gr\/web)?\nremoved: \/gr\/db\n$/);
-      await restores(deployed);
-    });
-
-    test('`deploy --watch` refuses a save with a typo in the id, and keeps watching', async () => {
-      await group(db(), web);
-      const { child, ended } = setting.workspace().spawn('deploy', '--watch', 'gr.json');
-      let said = '';
-      child.stderr?.on('data', (chunk) => {
-        said += chunk;
-      });
-      const says = (text: RegExp) => expect.poll(() => said).toMatch(text);
-      try {
-        await says(/deploy \/gr.* in /);
-        await group({ ...db(), id: 'bd' }, web);
-        await says(/Not deployed: that would remove \/gr\/db with its data/);
-        await group(db(), { ...web, env: { SAVED: 'again' } });
-        await says(/with its data.*saved: gr\.json.*deploy \/gr in /s);
-      } finally {
-        child.kill('SIGINT');
-        await ended;
-      }
-      await seesRows();
-    });
-
-    test('a group with the id / reports what it removed', async () => {
-      await write('root.json', { id: '/', groups: [{ id: 'other', apps: [web] }] });
-      const deployed = await run('deploy', 'root.json');
-      expect(deployed.stdout).toMatch(/^deployed: \/other\/web\nremoved: .*\/gr\/db/);
-      await restores(deployed);
-    });
-  }
+  test('`deploy --rollback` leaves that database alone', async () => {
+    await group({ ...web, cmd: 'exit 1', healthChecks: [{ protocol: 'TCP' }], backoffSeconds: 0 });
+    const failed = await setting.workspace().spawn('deploy', '--rollback', 'gr.json');
+    expect([failed.code, failed.stderr]).toEqual([7, expect.stringContaining('runs again')]);
+    await seesRows();
+  });
 
   test('after `remove`, the app starts empty on another node, and the restore keeps what it wrote there', async () => {
     onTestFinished(async () => {

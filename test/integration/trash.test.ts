@@ -224,7 +224,10 @@ describe('other data', { tags: ['release'] }, () => {
     await workspace.run('remove', '/keep/old', '--json').json();
     await deployAs('old', 'data');
     expect((await restoreAsNew()).stderr).toContain('/keep/old is still deployed');
-    await follow(workspace, await deployAs('new', 'db'), /^trash restore \/keep\/old --as \/keep\/new$/);
+    const { stderr } = await deployAs('new', 'db');
+    expect(stderr).toMatch(/remove \/keep\/old.*trash restore \/keep\/old --as NEW_ID/);
+    await workspace.run('remove', '/keep/old', '--json').json();
+    await expect.poll(async () => (await restoreAsNew()).code).toBe(0);
     expect(await readRows()).toBe('old\nnew\n');
     // The trash still has the first removal of the old app, which a repetition must not take.
     expect((await restoreAsNew()).stderr).toContain('/keep/new has been restored since');

@@ -204,8 +204,6 @@ export const errorCodes = {
     ROLLED_BACK: 'A deployment failed, and devcluster has restored the previous version.',
     REMOVAL_NOT_CONFIRMED: "A change of a target would remove an app that its question didn't name.",
     TARGET_CHANGED: 'Somebody changed an app on a target while a command waited for confirmation to replace it.',
-    WOULD_DELETE_DATA:
-      "A change found by `deploy --watch` would remove an app with persistent data, so it wasn't deployed.",
     NO_SUCH_APP: '`remove` found no app, pod or group with this id. Other commands report `MARATHON_NOT_FOUND`.',
     IS_A_POD: 'The command works only with apps, but the id names a pod. To change a pod, deploy its whole definition.',
     NO_EARLIER_VERSION: 'The app has no earlier version to roll back to.',

@@ -31,8 +31,8 @@ export async function run(
   await warnOfPendingSettings(context, destination);
   const dryRun = context.options.dryRun === true;
   const planOptions = await readPlanOptions(context, destination, !dryRun, selection);
-  const planned = await planDeployment(context, destination, { ...planOptions, wait: context.options.wait }).catch(
-    (error: unknown) => rethrowExplained(context, 'deploy', error),
+  const planned = await planDeployment(context, destination, planOptions).catch((error: unknown) =>
+    rethrowExplained(context, 'deploy', error),
   );
   const { changes } = planned;
   const ids = changes.map(({ id }) => id);

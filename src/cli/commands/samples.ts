@@ -1,11 +1,13 @@
 import { DevclusterError } from '#support/errors';
 import { appsOfGroup } from '../../features/definitions/definition.ts';
 import { samplesGroup } from '../../features/definitions/own-groups.ts';
+import { runGroupChange } from '../../features/deploy/change-group.ts';
 import { clearPendingSamples } from '../../features/project/pending-samples.ts';
 import { renderSampleGroup } from '../../features/project/samples.ts';
 import { createClusterDestination, withTimeout } from '../../features/targets/destination.ts';
 import { ownCluster } from '../../features/targets/targets.ts';
-import { runGroupChange } from '../../features/trash/change-group.ts';
+import { announceLosses } from '../../features/trash/notices.ts';
+import { runRemoval } from '../../features/trash/remove.ts';
 import { openCluster } from '../cluster/open-cluster.ts';
 import type { Context } from '../commands.ts';
 import { changeApps } from '../deploying/change-apps.ts';
@@ -25,9 +27,11 @@ export async function run(context: Context<'samples'>): Promise<number> {
   if (action === 'remove') {
     const change = { kind: 'removeGroup', id: samplesGroup, options: { force: true } } as const;
     const deployment = { title: 'remove the samples', apps: [], change };
-    return changeApps(context, destination, deployment, [samplesGroup], (options) =>
-      runGroupChange(context, destination, deployment, options),
-    );
+    const roots = [samplesGroup];
+    return changeApps(context, destination, deployment, roots, async (options) => {
+      const losses = await announceLosses(context, destination, roots);
+      return runRemoval(context, destination, { roots, deployment, losses }, { ...options, force: true });
+    });
   }
   const group = await renderSampleGroup(cluster);
   if (action === 'deploy') {

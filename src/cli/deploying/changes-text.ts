@@ -49,14 +49,12 @@ export function formatPlan(planned: PlannedDeployment, style: Style): string {
   return [changes, ...describeOrder(planned), ...planned.losses.map(describeLoss)].join('\n');
 }
 
-const dataText = { trash: ', and its data moves to the trash', deleted: ", and its data can't be restored" };
-
 function formatHeading({ id, change, data }: PlannedChange, style: Style): string {
   switch (change) {
     case 'create':
       return `${style.green('+')} ${style.bold(id)} is new`;
     case 'remove':
-      return `${style.red('-')} ${style.bold(id)} is removed${data ? dataText[data] : ''}`;
+      return `${style.red('-')} ${style.bold(id)} is removed${data ? ", and its data can't be restored" : ''}`;
     case 'update':
       return `${style.yellow('~')} ${style.bold(id)} changes`;
     case 'none':

@@ -51,6 +51,8 @@ interface Tree {
 export interface CrossDefinitionError {
   location: DefinitionLocation;
   error: string;
+  /** The apps, pods and groups that the error is about. */
+  ids: readonly string[];
 }
 
 /**
@@ -90,12 +92,13 @@ export function findCrossDefinitionErrors(
   const location = cycle.map((id) => (tree.specs.get(id) ?? tree.groups.get(id))?.location).find(Boolean);
   if (!location) return clashes;
   const error = `Dependency graph has cyclic dependencies: ${cycle.join(' → ')}`;
-  return [...clashes, { location: { ...location, path: `${location.path}/dependencies` }, error }];
+  return [...clashes, { location: { ...location, path: `${location.path}/dependencies` }, error, ids: cycle }];
 }
 
 const clash = (location: DefinitionLocation, rule: string, id: string): CrossDefinitionError => ({
   location: { ...location, path: `${location.path}/id` },
   error: `${rule}, and ${id} would be both`,
+  ids: [id],
 });
 
 /**

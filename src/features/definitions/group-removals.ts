@@ -23,7 +23,7 @@ export function listRemovedByGroup(group: GroupInput, before: Partial<GroupInfo>
 }
 
 /** Lists the apps and pods of a running group and of its subgroups. */
-export function listMembers(group: GroupInfo): { id: string }[] {
+export function listMembers(group: Partial<GroupInfo>): { id: string }[] {
   const { apps = [], pods = [], groups = [] } = group;
   return [...apps, ...pods, ...groups.flatMap(listMembers)];
 }

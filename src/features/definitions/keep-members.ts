@@ -3,11 +3,25 @@
 
 import { toAbsoluteId } from '#protocols/marathon/definition/path-id';
 import type { GroupInfo, GroupInput } from '#protocols/marathon/types';
-import { listMembers } from './group-removals.ts';
+import { listMembers, listRemovedByGroup } from './group-removals.ts';
 import { toAppDefinition } from './responses.ts';
 
 /** Chooses among the running apps and pods. */
-type MustStay = (member: { id: string }) => boolean;
+export type MustStay = (member: { id: string }) => boolean;
+
+/** Divides the running apps and pods that a group's definition lacks into those that stay and those that are removed. */
+export function divideOmittedMembers(
+  group: GroupInput,
+  running: Partial<GroupInfo> | undefined,
+  mustStay: MustStay = () => false,
+): { keptIds: string[]; removedIds: string[] } {
+  const omittedIds = new Set(listRemovedByGroup(group, running ?? {}));
+  const omitted = listMembers(running ?? {}).filter(({ id }) => omittedIds.has(id));
+  return {
+    keptIds: omitted.filter(mustStay).map(({ id }) => id),
+    removedIds: omitted.filter((member) => !mustStay(member)).map(({ id }) => id),
+  };
+}
 
 /**
  * Returns the definition to send, so that the chosen apps and pods are neither removed nor restarted. Whatever else the

@@ -12,15 +12,16 @@ import { checkApp, findDependenciesErrors } from '#protocols/marathon/definition
 import { validateResidentAppChange, validateRoleChange } from '#protocols/marathon/definition/validate';
 import type { PodDefinition, PodJson } from '#protocols/marathon/pods';
 import type { AppDefinition, AppInfo, FieldErrors, GroupInfo, MarathonInfo } from '#protocols/marathon/types';
+import { adaptCommands } from '#support/command-lines';
 import { uniqueBy } from '#support/values/group-by';
 import type { Json } from '#support/values/map-strings';
 import type { MarathonClient } from '../../clients/marathon.ts';
 import { chooseRejectionHint } from '../../clients/marathon-errors.ts';
 import { findCrossDefinitionErrors, findGroup } from './cross-validate.ts';
 import { type Definitions, isPod } from './definition.ts';
-import { listRemovedByGroup } from './group-removals.ts';
 import { validateNewPatterns } from './internal/new-patterns.ts';
 import { createRejection, type DefinitionError, withPosition } from './internal/rejection.ts';
+import { divideOmittedMembers, type MustStay } from './keep-members.ts';
 import { extractDefinitions } from './responses.ts';
 import type { GroupShape, WorkloadDefinition } from './shape.ts';
 
@@ -48,7 +49,7 @@ export type MarathonReader = Pick<MarathonClient, 'info' | 'apps' | 'pods' | 'gr
 export async function validateDefinitions(
   marathon: MarathonReader,
   definitions: readonly Definitions[],
-  { force = false } = {},
+  { force = false, mustStay }: { force?: boolean; mustStay?: MustStay | undefined } = {},
 ): Promise<void> {
   const info = await marathon.info();
   // Marathon before 1.9 has other rules, so leave the validation to the server.
@@ -56,8 +57,8 @@ export async function validateDefinitions(
   if (Number(minor) < 9) return;
   const context = { ...(await fetchValidationContext(marathon, info)), force };
   const perFileErrors = definitions.flatMap((each) => validateFile(each, context));
-  const errors = perFileErrors.length > 0 ? dedupeByPosition(perFileErrors) : validateAcrossFiles(definitions, context);
-  if (errors.length === 0) return;
+  if (perFileErrors.length === 0) return validateAcrossFiles(definitions, context, mustStay);
+  const errors = dedupeByPosition(perFileErrors);
   const hasPlaceholder = errors.some((error) => error.hasPlaceholder);
   throw createRejection(errors, (lines) => chooseRejectionHint(lines, '', hasPlaceholder));
 }
@@ -113,12 +114,21 @@ function validateFile(definitions: Definitions, context: ValidationContext): Def
 function validateAcrossFiles(
   definitions: readonly Definitions[],
   { root, existing }: ValidationContext,
-): DefinitionError[] {
-  const groups = definitions.flatMap((each) => each.groups);
-  const removed = groups.flatMap((group) => listRemovedByGroup(group, findGroup(root, toAbsoluteId(group.id)) ?? {}));
-  const kept = [...existing.values()].filter(({ id }) => !removed.includes(id));
-  return findCrossDefinitionErrors(definitions, kept, root).map(({ location, error }) =>
-    withPosition({ path: location.path, errors: [error] }, location),
+  mustStay: MustStay | undefined,
+): void {
+  const omitted = definitions
+    .flatMap((each) => each.groups)
+    .map((group) => divideOmittedMembers(group, findGroup(root, toAbsoluteId(group.id)), mustStay));
+  const removedIds = omitted.flatMap((each) => each.removedIds);
+  const remaining = [...existing.values()].filter(({ id }) => !removedIds.includes(id));
+  const found = findCrossDefinitionErrors(definitions, remaining, root);
+  if (found.length === 0) return;
+  const errors = found.map(({ location, error }) => withPosition({ path: location.path, errors: [error] }, location));
+  const obstacle = omitted.flatMap(({ keptIds }) => keptIds).find((id) => found.some(({ ids }) => ids.includes(id)));
+  throw createRejection(errors, (lines) =>
+    obstacle
+      ? adaptCommands`The earlier ${obstacle} stays, since a deployment never removes an app with data. Change the definition, or first run \`devcluster remove ${obstacle}\`.`
+      : chooseRejectionHint(lines, '', false),
   );
 }
 

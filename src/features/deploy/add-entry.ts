@@ -35,9 +35,9 @@ import { pointsAtMachine } from '../rollout/failure-hint.ts';
 import type { Deployed, DeployOptions } from '../rollout/run-deployment.ts';
 import { withAppLock } from '../targets/app-lock.ts';
 import type { Destination } from '../targets/destination.ts';
-import { runGroupChange } from '../trash/change-group.ts';
 import { removeAfterFailedStart } from '../trash/failed-start.ts';
 import { noteEarlierData } from '../trash/notices.ts';
+import { runGroupChange } from './change-group.ts';
 import { useOwnFolders } from './internal/own-folders.ts';
 
 /** The default timeout for an entry, whose image may have to be pulled first; the help of `catalog` states it. */

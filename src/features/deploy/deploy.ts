@@ -15,13 +15,11 @@ import { noteEarlierData } from '../trash/notices.ts';
 import { assertRemovalsConfirmed } from './confirmed-removals.ts';
 import { withRecordedInputs } from './deployed-inputs.ts';
 import {
-  announceRemovals,
   completeChange,
   recordNewTasks,
   runPrepareJobs,
   stopRestartedApps,
   submitBatch,
-  undoAfterFailure,
 } from './internal/batch-steps.ts';
 import { createEnclosingGroups } from './internal/create-groups.ts';
 import { warnOfUnmountedVolumes } from './internal/image-volumes.ts';
@@ -70,9 +68,10 @@ async function planLoaded(
 ): Promise<PlannedDeployment> {
   const run = await steps.withLogins(steps.withOneReading(planRun));
   const loaded = await steps.replaceHostFolders(run, await steps.fillInCatalog(run, unfilled));
-  const found = await steps.validateWithPreflight(run, loaded);
+  const protection = await steps.decideProtection(run, loaded);
+  const found = await steps.validateWithPreflight(run, loaded, protection);
   await steps.warnOfProjectMistakes(run, loaded);
-  const planned = await steps.planActions(run, loaded);
+  const planned = await steps.planActions(run, loaded, protection);
   const problems = await steps.warnOfOrphans(run, loaded, planned, found);
   steps.reportProblems(run, problems, planned);
   await (run.isDryRun ? steps.warnInPreview(run, loaded) : steps.prepareToDeploy(run, loaded, planned));
@@ -158,14 +157,11 @@ export async function deployBatch(run: BatchRun): Promise<Deployed> {
   await runPrepareJobs(run);
   run.turn.reach('prepared');
   await stopRestartedApps(run);
-  const { change, removedIds } = await completeChange(run);
+  const completed = await completeChange(run);
   const deployedRoots = run.options.watch ? undefined : run.turn.listOtherRoots();
-  assertRemovalsConfirmed(removedIds, run.options.confirmedRemovals, deployedRoots);
-  const losses = await announceRemovals(run, removedIds);
+  assertRemovalsConfirmed(completed.removedIds, run.options.confirmedRemovals, deployedRoots);
   try {
-    return await withRecordedInputs(run, () => submitBatch(run, { change, removedIds }, losses));
-  } catch (error) {
-    throw await undoAfterFailure(run, error, losses);
+    return await withRecordedInputs(run, () => submitBatch(run, completed));
   } finally {
     await recordNewTasks(run);
   }

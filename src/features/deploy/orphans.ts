@@ -1,4 +1,4 @@
-// Warns of orphans: apps, pods and catalog entries that still run, although their project no longer lists them.
+// Warns of orphans: apps, pods and catalog entries that still run, although their project or group no longer lists them.
 // While nothing has left the project, this sends no request. While its list is the same, it writes no file.
 // An id is stored before it is deployed, since a failed deployment leaves the app behind too.
 
@@ -38,6 +38,8 @@ export interface ProjectReading {
   outlines?: readonly Definitions[] | undefined;
   local?: LocalSettings | undefined;
   plans?: readonly Pick<AppPlan, 'id' | 'change'>[];
+  /** The apps and pods that stay for their data, although their groups' definitions lack them. */
+  omittedIds?: readonly string[];
   /** Whether `--watch` has skipped a file, which may define any app. */
   hasBrokenFiles?: boolean;
 }
@@ -50,33 +52,69 @@ interface OrphanSearch extends ProjectReading {
 }
 
 /**
- * Records which of the command's apps the project lists, and finds the project's orphans. It only warns of them if the
- * command is about the whole project. A failure doesn't stop the command.
+ * Records which of the command's apps the project lists, and finds the orphans. It always warns of those of the command's
+ * groups, and of the others only if the command is about the whole project. A failure doesn't stop the command.
  */
 export async function trackOrphans(
   context: OperationContext,
   destination: Destination,
   reading: ProjectReading,
 ): Promise<Orphan[]> {
+  const { omittedIds = [] } = reading;
+  const search = await prepareSearch(context, destination, reading);
+  const projectOrphans = search ? await recordAndFindOrphans(search).catch(fallBackTo([])) : [];
+  const otherIds = omittedIds.filter((id) => !projectOrphans.some((orphan) => isIdInGroup(id, orphan.id)));
+  const orphans = [...projectOrphans, ...otherIds.map(toGroupOrphan)];
+  const warnsOfAll = search !== undefined && isAboutWholeProject(search);
+  const warned = orphans.filter(({ id }) => warnsOfAll || omittedIds.some((each) => isIdInGroup(each, id)));
+  await warnOfRunningOrphans(context, destination, warned).catch(fallBackTo(undefined));
+  return orphans;
+}
+
+/** Warns of the apps and pods that stay for their data, after a change that no plan covers. */
+export function warnOfOmittedApps(
+  context: OperationContext,
+  destination: Destination,
+  ids: readonly string[],
+): Promise<void> {
+  return warnOfRunningOrphans(context, destination, ids.map(toGroupOrphan));
+}
+
+const toGroupOrphan = (id: string): Orphan => ({ id, isEntry: false, isOutsideProject: true });
+
+/** Stopping an orphan ends its warning. */
+async function warnOfRunningOrphans(
+  context: OperationContext,
+  destination: Destination,
+  orphans: readonly Orphan[],
+): Promise<void> {
+  if (orphans.length === 0) return;
+  const active = (await fetchWorkloads(destination.marathon)).filter((each) => countDesiredInstances(each) > 0);
+  const running = orphans.filter(({ id }) => active.some((each) => isIdInGroup(each.id, id)));
+  const ids = running.map(({ id }) => id);
+  const losses = await findLosses(context, destination, ids);
+  for (const orphan of running) context.progress.warn(describeOrphan(orphan, losses));
+}
+
+/** @returns undefined if the command has no project whose apps are recorded */
+async function prepareSearch(
+  context: OperationContext,
+  destination: Destination,
+  reading: ProjectReading,
+): Promise<OrphanSearch | undefined> {
   const { cluster, name } = destination;
-  if (!cluster || cluster.record.owner || !context.scope) return [];
+  if (!cluster || cluster.record.owner || !context.scope) return undefined;
   const [listing, stored] = await Promise.all([
     readProjectListing(context, reading.command === 'up' ? [] : reading.paths).catch(fallBackTo(undefined)),
     readListedApps(context, name),
   ]);
-  if (!listing) return [];
-  const search = { ...reading, context, destination: { ...destination, cluster }, listing, stored };
-  return recordAndWarn(search).catch(fallBackTo([]));
+  return listing && { ...reading, context, destination: { ...destination, cluster }, listing, stored };
 }
 
-async function recordAndWarn(search: OrphanSearch): Promise<Orphan[]> {
-  const { context, destination, command, hasBrokenFiles } = search;
+async function recordAndFindOrphans(search: OrphanSearch): Promise<Orphan[]> {
+  const { command, hasBrokenFiles } = search;
   const { orphans, releasedIds } = await classifyUnlisted(search, hasBrokenFiles ? [] : await findUnlistedIds(search));
   if (command !== 'preview') await recordApps(search, releasedIds);
-  if (orphans.length === 0 || !isAboutWholeProject(search)) return orphans;
-  const ids = orphans.map(({ id }) => id);
-  const losses = await findLosses(context, destination, ids);
-  for (const orphan of orphans) context.progress.warn(describeOrphan(orphan, losses));
   return orphans;
 }
 

@@ -15,6 +15,8 @@ export interface PlannedFiles {
   /** The files as they are to be sent. */
   definitions: RenderedDefinitions[];
   plans: AppPlan[];
+  /** The apps and pods that stay although their groups' definitions lack them. */
+  omittedIds: string[];
   running: RunningState;
 }
 
@@ -23,7 +25,7 @@ export async function planFiles(
   context: OperationContext,
   destination: Destination,
   desired: DesiredFiles,
-  commandPolicy: Pick<Policy, 'protectedIds' | 'deployedInputs' | 'liveVersions'> = {},
+  commandPolicy: Pick<Policy, 'mustStay' | 'deployedInputs' | 'liveVersions'> = {},
   save?: Save,
 ): Promise<PlannedFiles> {
   const isTarget = destination.cluster === undefined;
@@ -54,6 +56,7 @@ export async function planFiles(
   return {
     definitions: planned.map(({ definitions }) => definitions),
     plans: planned.flatMap(({ plans }) => plans),
+    omittedIds: planned.flatMap(({ omittedIds }) => omittedIds),
     running,
   };
 }

@@ -5,6 +5,7 @@ import type { OperationContext } from '../context.ts';
 import type { EntryLogins } from '../definitions/catalog-values.ts';
 import type { Definitions } from '../definitions/definition.ts';
 import type { Batch } from '../definitions/deployment-order.ts';
+import type { MustStay } from '../definitions/keep-members.ts';
 import type { LocalSettings } from '../definitions/local-settings.ts';
 import type { RenderedDefinitions } from '../definitions/render.ts';
 import type { JobWatch } from '../jobs/job-watch.ts';
@@ -22,8 +23,8 @@ import type { AppChange } from '../versions/differences.ts';
 
 export interface PlannedChange extends AppChange {
   action: Action;
-  /** What happens to the data of an app that is removed; absent if it has none. */
-  data?: 'trash' | 'deleted';
+  /** It is set if an app is removed with its data, which only happens on a target. */
+  data?: 'deleted';
 }
 
 /** What a plan does with one app or pod. */
@@ -56,7 +57,7 @@ export interface PlannedBatch {
   definitions: Batch;
   /** The ids of its apps, or of its group. */
   roots: string[];
-  /** These include the apps that its group no longer has. */
+  /** These include the apps that its group removes. */
   steps: AppStep[];
   after: BatchWait[];
   /** The indexes of the later batches that its apps may crash without, as they may without any earlier one. */
@@ -78,10 +79,11 @@ export interface OrderFacts {
 }
 
 /** What `deploy` will do, and `diff` shows. */
-export interface PlannedDeployment extends Pick<DeployRequest, 'batches' | 'orderFacts' | 'protectedIds' | 'local'> {
+export interface PlannedDeployment extends Pick<DeployRequest, 'batches' | 'orderFacts' | 'mustStay' | 'local'> {
   definitions: RenderedDefinitions[];
   /** These are in the order of the files, and values of secrets are hidden in them. */
   changes: PlannedChange[];
+  /** Only a target has any. */
   losses: DataLoss[];
   images: BuiltImage[];
   findings: readonly Finding[];
@@ -106,8 +108,6 @@ export interface PlanOptions extends Pick<ReadOptions, 'paths' | 'forbiddenVaria
   logins?: EntryLogins | undefined;
   /** Whether an app may refer to a secret that doesn't exist, since it is meant to fail. */
   mayLackSecrets?: boolean | undefined;
-  /** Whether the deployment will be waited for. Otherwise upstream agents delete the data of removed apps. */
-  wait?: boolean | undefined;
   /** Narrows the definitions to some apps, and what they need. A target never has one. */
   selection?: SelectionRequest | undefined;
   /** Lists the files and folders with the project's own definitions. */
@@ -142,8 +142,8 @@ export interface DeployRequest {
   batches: readonly PlannedBatch[];
   /** These are absent if the batches run in turn. */
   orderFacts?: OrderFacts | undefined;
-  /** The apps and groups that are added to a group's definition if that would remove them. */
-  protectedIds?: readonly string[];
+  /** Chooses the apps and pods that are added to a group's definition if that would remove them. */
+  mustStay?: MustStay;
   /** The settings that the jobs of `prepare` run with. Without them, as for a target, no job runs. */
   local?: LocalSettings | undefined;
   /** The apps whose jobs run even if they aren't due. */

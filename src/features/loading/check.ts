@@ -7,6 +7,7 @@ import { fetchDeployedDefinitions } from '../../clients/workloads.ts';
 import type { OperationContext } from '../context.ts';
 import type { EntryLogins } from '../definitions/catalog-values.ts';
 import { allApps, type Definitions } from '../definitions/definition.ts';
+import type { MustStay } from '../definitions/keep-members.ts';
 import type { RenderedDefinitions } from '../definitions/render.ts';
 import { validateDefinitions } from '../definitions/validate.ts';
 import { checkSecrets } from '../preflight/check-secrets.ts';
@@ -31,6 +32,8 @@ interface CheckOptions {
   /** The logins that the catalog's entries will have when the definitions are deployed. */
   logins?: EntryLogins | undefined;
   mayLackSecrets?: boolean | undefined;
+  /** Chooses the apps and pods that stay although their groups' definitions lack them. */
+  mustStay?: MustStay | undefined;
   /** All of the project's files, if the command has read them. */
   project?: readonly Definitions[] | undefined;
 }
@@ -50,7 +53,13 @@ export async function checkDefinitions(
   const { cluster } = destination;
   return withMaskedOutput(context, definitions, async (masked) => {
     const { findings, warnings } = await withProjectApps(masked, withSharedReadings(destination), project, (withApps) =>
-      checkWithPreflight(masked, withApps, definitions, () => assertDeployable(masked, withApps, definitions, options)),
+      checkWithPreflight(
+        masked,
+        withApps,
+        definitions,
+        () => assertDeployable(masked, withApps, definitions, options),
+        options.mustStay,
+      ),
     );
     const differences = cluster ? await describeLocalDifferences(cluster, definitions) : [];
     const loginEnvironment = await readLoginEnvironment(masked, destination, definitions, options.logins ?? new Map());
@@ -77,9 +86,9 @@ export async function assertDeployable(
   context: OperationContext,
   destination: Destination,
   definitions: readonly RenderedDefinitions[],
-  { force = false, mayLackSecrets, logins = new Map() }: CheckOptions = {},
+  { force = false, mayLackSecrets, logins = new Map(), mustStay }: CheckOptions = {},
 ): Promise<void> {
-  await validateDefinitions(destination.marathon, definitions, { force });
+  await validateDefinitions(destination.marathon, definitions, { force, mustStay });
   if (destination.cluster) assertAgentsSupport(destination.cluster.plan, definitions);
   await assertMarathonCanLaunch(destination, definitions);
   await assertNoStrictViolations(destination, definitions);
@@ -97,13 +106,14 @@ export async function checkWithPreflight(
   destination: Destination,
   definitions: readonly RenderedDefinitions[],
   validate: () => Promise<void>,
+  mustStay?: MustStay,
 ): Promise<Problems> {
   const rejection = await validate().catch((error: unknown) => {
     if (error instanceof DevclusterError && error.kind === 'usage') return error;
     throw error;
   });
   // A SECRET_MISSING error already names the missing secrets, so they aren't warned of as well.
-  const findings = (await findProblems(context, destination, definitions)).filter(
+  const findings = (await findProblems(context, destination, definitions, mustStay)).filter(
     ({ kind }) => kind !== 'secret' || rejection?.code !== 'SECRET_MISSING',
   );
   const warnings = [

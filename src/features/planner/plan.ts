@@ -7,7 +7,7 @@
  */
 
 import { type AppField, appFields } from '#protocols/marathon/app-fields';
-import { isIdInGroup, parentOf } from '#protocols/marathon/definition/path-id';
+import { parentOf } from '#protocols/marathon/definition/path-id';
 import { type PodJson, podFieldsKeepingTasks } from '#protocols/marathon/pods';
 import { sourceLabels } from '#protocols/marathon/source-labels';
 import type { AppInfo } from '#protocols/marathon/types';
@@ -30,7 +30,7 @@ import {
   replaceImage,
   withInstances,
 } from '../definitions/definition.ts';
-import { listRemovedByGroup } from '../definitions/group-removals.ts';
+import { divideOmittedMembers } from '../definitions/keep-members.ts';
 import { readLiveVersion, removeLiveFields } from '../definitions/live-fields.ts';
 import { imagesOf, namesNoPort, type WorkloadDefinition, type WorkloadFields } from '../definitions/shape.ts';
 import { compareApp, type Difference, differencesOf } from '../versions/differences.ts';
@@ -39,14 +39,18 @@ import { toStoredForm } from './dropped-fields.ts';
 import { identifyInputs } from './inputs.ts';
 import type { Action, AppPlan, DesiredApp, Observation, Policy, RunningState } from './types.ts';
 
-/** Plans the apps and pods of a file, and the removals by its groups. @returns also the file as it is to be sent */
+/**
+ * Plans the apps and pods of a file, and the removals by its groups.
+ * @returns also the file as it is to be sent, and the members that stay although its groups lack them
+ */
 export function planFile<D extends Definitions>(
   { file, images = new Map() }: { file: D; images?: BuiltImages },
   running: RunningState,
   policy: Policy,
-): { definitions: D; plans: AppPlan[] } {
+): { definitions: D; plans: AppPlan[]; omittedIds: string[] } {
   const folderApps = listFolderApps(file);
   const plans: AppPlan[] = [];
+  const omittedIds: string[] = [];
   const planMember = (app: WorkloadDefinition, id: string, isSplitOff = false) => {
     const group = file.apps.includes(app) ? undefined : parentOf(id);
     const definition = labelImages(app, images);
@@ -60,14 +64,13 @@ export function planFile<D extends Definitions>(
     const planned = mapApps({ ...file, apps: [], groups: [group] }, (app, id) =>
       planMember(app, id, isSentInParts(group)),
     );
-    const removedIds = listRemovedByGroup(group, running.groups?.get(group.id) ?? {}).filter(
-      (id) => !policy.protectedIds?.some((root) => isIdInGroup(id, root)),
-    );
+    const { keptIds, removedIds } = divideOmittedMembers(group, running.groups?.get(group.id), policy.mustStay);
+    omittedIds.push(...keptIds);
     for (const id of removedIds)
       plans.push({ id, change: 'remove', differences: [], action: createAction('remove', running.apps.get(id)) });
     return planned.groups;
   });
-  return { definitions: { ...file, apps, groups }, plans };
+  return { definitions: { ...file, apps, groups }, plans, omittedIds };
 }
 
 /** An app that exists, with what differs in its desired definition. */

@@ -4,6 +4,7 @@ import type { LiveVersion } from '#protocols/marathon/live-label';
 import type { GroupInfo } from '#protocols/marathon/types';
 import type { DeployedDefinitions } from '../../clients/workloads.ts';
 import type { BuiltImages } from '../builds/code-version.ts';
+import type { MustStay } from '../definitions/keep-members.ts';
 import type { WorkloadDefinition } from '../definitions/shape.ts';
 import type { KeptCode } from '../versions/commit-aliases.ts';
 import type { AppChange } from '../versions/differences.ts';
@@ -60,8 +61,8 @@ export interface Policy {
   restarts?: boolean | undefined;
   /** Whether labels are the only record of a deployed commit, as on a target. */
   recordsCommitsInLabels?: boolean;
-  /** The apps and groups that no group's definition removes. */
-  protectedIds?: readonly string[];
+  /** Chooses the apps and pods that no group's definition removes. */
+  mustStay?: MustStay;
 }
 
 /** What happens to the tasks of an app or pod. */

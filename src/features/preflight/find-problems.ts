@@ -8,7 +8,7 @@ import type { GroupInput, MarathonClient } from '../../clients/marathon.ts';
 import { fetchDeployedDefinitions } from '../../clients/workloads.ts';
 import type { OperationContext } from '../context.ts';
 import type { Definitions } from '../definitions/definition.ts';
-import { listRemovedByGroup } from '../definitions/group-removals.ts';
+import { divideOmittedMembers, type MustStay } from '../definitions/keep-members.ts';
 import { catalogGroup, samplesGroup } from '../definitions/own-groups.ts';
 import { toAppDefinition } from '../definitions/responses.ts';
 import { openSecretStore } from '../secrets/cluster-secrets.ts';
@@ -34,6 +34,7 @@ export async function findProblems(
   context: OperationContext,
   { cluster, marathon, listProjectApps }: Destination,
   definitions: readonly Definitions[],
+  mustStay?: MustStay,
 ): Promise<Finding[]> {
   const { workloads, repairs } = parseDefinitions(definitions);
   const stallingChanges = await findStallingChanges(marathon, workloads);
@@ -49,7 +50,7 @@ export async function findProblems(
   // tests, but find nothing on a real cluster.
   const [running, removedIds] = await Promise.all([
     fetchParsedDefinitions(marathon).catch(fallBackTo(undefined)),
-    fetchRemovedIds(marathon, definitions),
+    fetchRemovedIds(marathon, definitions, mustStay),
   ]);
   const remaining = (running ?? []).filter(({ id }) => !removedIds.has(id));
   const withRoles = await Promise.all(
@@ -108,9 +109,14 @@ async function fetchParsedDefinitions(marathon: MarathonClient): Promise<ParsedD
   return parseDefinitions([{ source: 'Marathon', apps, groups: [] }]).workloads;
 }
 
-/** Fetches the ids of the apps and pods that the definitions of their groups no longer have. */
-async function fetchRemovedIds(marathon: MarathonClient, definitions: readonly Definitions[]): Promise<Set<string>> {
-  const listRemoved = async (group: GroupInput) => listRemovedByGroup(group, await marathon.group(group.id));
+/** Fetches the ids of the apps and pods that the definitions of their groups remove. */
+async function fetchRemovedIds(
+  marathon: MarathonClient,
+  definitions: readonly Definitions[],
+  mustStay: MustStay | undefined,
+): Promise<Set<string>> {
+  const listRemoved = async (group: GroupInput) =>
+    divideOmittedMembers(group, await marathon.group(group.id), mustStay).removedIds;
   const groups = definitions.flatMap((each) => each.groups);
   return new Set((await Promise.all(groups.map((group) => listRemoved(group).catch(fallBackTo([]))))).flat());
 }

@@ -87,7 +87,7 @@ export interface Finding {
   access?: HostAccess;
   /** The project's app that this app needs, and that isn't deployed. */
   undeployedApp?: string;
-  /** The other app that has the same virtual host. */
+  /** The other app that has the same virtual host, VIP or port. */
   rivalApp?: string;
   fix?: Fix | undefined;
   /** The fix has a placeholder for a value that only the user knows. */

@@ -20,6 +20,7 @@ import { readListedApps } from '../app-index/listed-apps.ts';
 import { openEntryPorts } from '../catalog/local-ports.ts';
 import type { OperationContext } from '../context.ts';
 import { allApps } from '../definitions/definition.ts';
+import { runGroupChange } from '../deploy/change-group.ts';
 import { finishHandover, resumeAfterDown } from '../down/resume.ts';
 import { clusterValuesOf } from '../loading/cluster-values.ts';
 import { finishInterruptedCommand } from '../recovery/interrupted.ts';
@@ -189,7 +190,7 @@ async function deploySamples({ context, cluster }: DeployPhase, destination: Des
   const group = await renderSampleGroup(cluster);
   const change = { kind: 'putGroup', group } as const;
   const deployment = { title: 'Sample apps', apps: [group.id], change };
-  const deployed = await runDeployment(context, destination, deployment, sampleOptions(config));
+  const deployed = await runGroupChange(context, destination, deployment, sampleOptions(config));
   trace('samples deployed');
   return [deployed];
 }

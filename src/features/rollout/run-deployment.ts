@@ -73,8 +73,6 @@ export interface Deployment extends RollbackPreparation {
   appsWithGracePeriods?: readonly string[];
   /** The apps and groups that the command changes next, so that their cancelled upgrades needn't begin again. */
   laterApps?: readonly string[];
-  /** The command's whole timeout, if earlier steps have left the deployment only a part of it. */
-  rollbackTimeoutSeconds?: number;
   /** Is given each change as it is sent. */
   onSubmit?(submission: Promise<unknown>): void;
 }
@@ -382,13 +380,9 @@ async function handleFailure(run: DeploymentRun, error: unknown): Promise<unknow
     run.interruptMessage = adaptCommands`'${run.deployment.title}' has failed, and its rollback may be unfinished. \`devcluster apps\` shows what runs.`;
     context.interruptMessages?.add(run.interruptMessage);
     destination.timeout?.restart();
-    const limits = {
-      timeoutMs: (run.deployment.rollbackTimeoutSeconds ?? options.timeoutSeconds) * 1000,
-      stayUpMs: defaultStayUpMs,
-    };
-    const { stoppedApps, beforeRollback } = run.deployment;
-    const before = { ...snapshot, definitions: new Map([...snapshot.definitions, ...(stoppedApps ?? [])]) };
-    const rollback = { before, stoppedApps, removedEarlier: run.removedEarlier, beforeRollback, ...limits };
+    const limits = { timeoutMs: options.timeoutSeconds * 1000, stayUpMs: defaultStayUpMs };
+    const { beforeRollback } = run.deployment;
+    const rollback = { before: snapshot, removedEarlier: run.removedEarlier, beforeRollback, ...limits };
     return rollBack(context, destination, error, rollback).finally(run.timeToStop.finish);
   }
   const { marathon, cluster } = destination;

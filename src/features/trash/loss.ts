@@ -9,8 +9,6 @@ export interface DataLoss {
    * values name the reason why it is deleted.
    */
   outcome: 'trash' | 'later' | 'target' | 'upstream' | 'noSidecar' | 'workDir' | 'unreachable' | 'disk';
-  /** The app that may be this one under a new id. */
-  successor?: string | undefined;
 }
 
 export const workDirReason =
@@ -35,10 +33,10 @@ export function isRestorable({ outcome }: DataLoss): boolean {
   return explainMissingTrash(outcome) === undefined;
 }
 
-export function describeLoss({ app, outcome, successor = 'NEW_ID' }: DataLoss): string {
+export function describeLoss({ app, outcome }: DataLoss): string {
   const why = explainMissingTrash(outcome);
   if (outcome === 'workDir') return `Removing ${app} can't be undone: ${why}, and those of any other app are deleted.`;
   if (why) return `Removing ${app} deletes its data, which can't be restored: ${why}.`;
   const when = outcome === 'later' ? ' when its node is back' : '';
-  return `Removing ${app} moves its data to the trash${when}; ${restoreCommand(app)} brings both back. If you have renamed it, run ${restoreCommand(app, undefined, successor)} after the removal.`;
+  return `Removing ${app} moves its data to the trash${when}; ${restoreCommand(app)} brings both back. If you have renamed it, run ${restoreCommand(app, undefined, 'NEW_ID')} after the removal.`;
 }

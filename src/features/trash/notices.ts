@@ -77,16 +77,14 @@ function predictEmbeddedOutcome(
   return volumes.every((id) => nodes.some((node) => node.volumes.includes(id))) ? 'trash' : 'later';
 }
 
-/** Warns of each loss before it happens. @param created the new apps with volumes that the same change adds */
+/** Warns of each loss before it happens. */
 export async function announceLosses(
   context: OperationContext,
   destination: Destination,
   removed: readonly string[],
-  created: readonly string[] = [],
 ): Promise<VolumeLoss[]> {
   const losses = await findLosses(context, destination, removed);
-  const successor = losses.length === 1 && created.length === 1 ? created[0] : undefined;
-  for (const loss of losses) context.progress.warn(describeLoss({ ...loss, successor }));
+  for (const loss of losses) context.progress.warn(describeLoss(loss));
   return losses;
 }
 

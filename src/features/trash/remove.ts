@@ -18,7 +18,7 @@ import { adaptCommands } from '#support/command-lines';
 import { DevclusterError, messageOf, withOutcome } from '#support/errors';
 import { fallBackTo } from '#support/ignored-errors';
 import { runStep } from '#support/steps/run-steps';
-import { fetchDeployedDefinitions, fetchWorkloads } from '../../clients/workloads.ts';
+import { fetchWorkloads } from '../../clients/workloads.ts';
 import { deletesDestroyedVolumes, listAgents } from '../../cluster/data/agents/choose.ts';
 import { readTrashes } from '../../cluster/data/trash.ts';
 import { awaitOnInterrupt, type OperationContext } from '../context.ts';
@@ -76,20 +76,17 @@ export async function runRemoval(
   // --no-wait removes an app in any state, since it is the way out if a full disk prevents a clone.
   const acceptsLosses = options.wait === false;
   const run = createRun({ context, destination: { ...destination, cluster }, options, laterApps, acceptsLosses });
-  const before = options.rollback ? await fetchDeployedDefinitions(destination.marathon) : [];
   const apps = await findAppsToStop(run, request.roots, losses);
-  const stoppedApps = new Map([...before].filter(([id]) => apps.some((app) => app.id === id)));
   const accepted = Promise.withResolvers<void>();
-  const deployment = { ...request.deployment, stoppedApps, rollbackTimeoutSeconds: options.timeoutSeconds };
   const removing = removeKeepingData(createEffects(run), apps, (track) => {
     // Once Marathon has stored the change, the apps are removed, even if the rest of it fails.
     const onSubmit = (submission: Promise<unknown>) =>
       void track(submission)
         .then(() => clearInterruptMessages(run))
         .then(accepted.resolve, fallBackTo(undefined));
-    return runDeployment(context, destination, { ...deployment, onSubmit }, limitToDeadline(run));
+    return runDeployment(context, destination, { ...request.deployment, onSubmit }, limitToDeadline(run));
   }).then((outcome) => reportOutcome(run, outcome));
-  // Until Marathon has the change, which may follow a long pull, Ctrl-C has to start the apps again.
+  // Until Marathon has the change, Ctrl-C has to start the apps again.
   await awaitOnInterrupt(context, Promise.race([accepted.promise, removing]));
   return removing;
 }
@@ -158,25 +155,15 @@ function describeFailedClone(ids: readonly string[], error: unknown): string {
   return `The data of ${ids.join(', ')} may be deleted instead of moving to the trash: ${reason}`;
 }
 
-/** Says what has become of the stopped apps. A success has some too if another command came first during a pull. */
+/** Says what has become of the stopped apps. A success has some too if another command came first. */
 function reportOutcome(run: RemovalRun, outcome: RemovalOutcome<RemovedApp, Deployed>): Deployed {
   clearInterruptMessages(run);
   const hasFailed = 'error' in outcome;
-  const removedIds = hasFailed ? listRemovedBefore(outcome.error) : [];
-  const report = outcome.stops
-    .map(({ app, hasStarted }) =>
-      removedIds.includes(app.id) && app.loss ? describeLoss(app.loss) : describeUndoneStop(run, app, hasStarted),
-    )
-    .join('\n');
+  const report = outcome.stops.map(({ app, hasStarted }) => describeUndoneStop(run, app, hasStarted)).join('\n');
   if (report && hasFailed && !run.context.signal.aborted) throw withOutcome(outcome.error, report);
   if (report) run.context.progress.warn(report);
   if (hasFailed) throw outcome.error;
   return outcome.result;
-}
-
-/** A group that is sent in parts can fail after its removals. */
-function listRemovedBefore(error: unknown): readonly string[] {
-  return (error instanceof DevclusterError && (error.details as { removed?: string[] } | undefined)?.removed) || [];
 }
 
 function clearInterruptMessages({ context, interruptMessages }: RemovalRun): void {
@@ -222,8 +209,6 @@ async function stopApp(run: RemovalRun, app: RemovedApp): Promise<void> {
     ...limitToDeadline(run),
     // Marathon may wait for a lost node forever. A clone waits for its own volume's task in any case.
     wait: !hasLostVolumes(app),
-    rollback: false,
-    watch: undefined,
     throwsIfReplaced: true,
   }).catch((error: unknown) => {
     throw locksOf(error).length > 0 ? error : withWayOut(error);

@@ -50,13 +50,11 @@ async function startShop() {
     ownDeployments: { begin() {}, end() {}, leave() {}, readScheduledIds: () => ({}), isAbandoned: () => false },
   });
   const deploy = (group: { id: string }, options: Partial<DeployOptions> = {}) => {
-    const deployment = { title: 'deploy', apps: [], change: { kind: 'putGroup', group } as const };
-    return runDeployment(
-      context,
-      destination,
-      { ...deployment, rollbackTimeoutSeconds: deadlineMs / 1000 },
-      { timeoutSeconds: deadlineMs / 1000, ...options },
-    );
+    const limits = { timeoutSeconds: deadlineMs / 1000, ...options };
+    // A short timeout is only for the deployment, whose deadline is set by now, and not for its rollback.
+    const onStored = () => void Object.assign(limits, { timeoutSeconds: deadlineMs / 1000 });
+    const deployment = { title: 'deploy', apps: [], change: { kind: 'putGroup', group } as const, onStored };
+    return runDeployment(context, destination, deployment, limits);
   };
   const listIds = async () => (await direct.apps()).map(({ id }) => id).sort();
   return { api: servers.marathon, direct, deploy, listIds };

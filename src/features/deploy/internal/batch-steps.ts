@@ -4,17 +4,15 @@ import { isIdInGroup } from '#protocols/marathon/definition/path-id';
 import { sourceLabels } from '#protocols/marathon/source-labels';
 import type { GroupInput } from '#protocols/marathon/types';
 import { settleAll } from '#support/async/promises';
-import { DevclusterError, ifFound, messageOf } from '#support/errors';
+import { amendError, DevclusterError, ifFound, messageOf } from '#support/errors';
 import { fallBackTo, publishIgnoredError } from '#support/ignored-errors';
 import type { Json } from '#support/values/map-strings';
 import { fetchDeployedDefinitions } from '../../../clients/workloads.ts';
 import { deletesDestroyedVolumes } from '../../../cluster/data/agents/choose.ts';
 import { allApps, isPod, withInstances } from '../../definitions/definition.ts';
-import { listMembers, listRemovedByGroup } from '../../definitions/group-removals.ts';
-import { keepGroupMembers } from '../../definitions/keep-members.ts';
+import { listMembers } from '../../definitions/group-removals.ts';
 import { mapDocumentApps } from '../../definitions/patches.ts';
 import { toAppDefinition } from '../../definitions/responses.ts';
-import { declaredVolumes } from '../../definitions/volumes.ts';
 import { withMaskedOutput } from '../../loading/masked-output.ts';
 import { recordBaselines } from '../../outdated/find.ts';
 import { forceNewTasks } from '../../planner/plan.ts';
@@ -22,13 +20,17 @@ import { type ChangeRequest, emptyChange, type MarathonChange, toChange } from '
 import { isFailedDeployment } from '../../rollout/deployment-error.ts';
 import { addPortIndexes } from '../../rollout/port-indexes.ts';
 import { type Deployed, runDeployment } from '../../rollout/run-deployment.ts';
-import { announceLosses, type VolumeLoss } from '../../trash/notices.ts';
+import { type DataLoss, describeLoss } from '../../trash/loss.ts';
+import { announceLosses } from '../../trash/notices.ts';
 import type { BatchRun } from '../types.ts';
+import { applyKeepRule } from './keep-rule.ts';
 import { recordGroups } from './restore-groups.ts';
 
 interface CompletedChange {
   change: MarathonChange;
   removedIds: string[];
+  /** The apps and pods that must run in the end, if those aren't all of the batch's roots. */
+  awaitedIds?: string[] | undefined;
 }
 
 /** Runs the jobs of `prepare` that are due for the batch's apps. A target never runs any. */
@@ -83,7 +85,7 @@ export async function recordNewTasks({ context, destination, options, batch, ste
 /** Reads a group again, since it may have gained members after the plan, such as the catalog entries of the same `up`. */
 export async function completeChange({
   destination,
-  request: { protectedIds = [] },
+  request: { mustStay },
   batch,
   steps,
   change,
@@ -95,81 +97,62 @@ export async function completeChange({
   if (!desired) return { change: apps.length > 0 ? toChange({ ...batch, apps }) : emptyChange, removedIds: [] };
   const running = await ifFound(destination.marathon.group(desired.id));
   const startingIds = steps.flatMap(({ id, action: { kind } }) => (kind === 'create' || kind === 'replace' ? id : []));
-  const isProtected = ({ id }: { id: string }) => protectedIds.some((root) => isIdInGroup(id, root));
   const kept = (running ? listMembers(running) : []).filter(({ id }) => keptIds.includes(id));
   const runningDefinitions = new Map(kept.map((member) => [member.id, toAppDefinition(member)]));
   const indexed = addPortIndexes(desired, startingIds) as Json;
   const carried = mapDocumentApps(indexed, (app, id) => runningDefinitions.get(id) ?? app) as GroupInput;
-  const group = keepGroupMembers(carried, running, isProtected);
-  return { change: { kind: 'putGroup', group }, removedIds: listRemovedByGroup(group, running ?? {}) };
-}
-
-/** Says what becomes of the data of apps that the batch's group no longer has. */
-export async function announceRemovals(
-  { context, destination, batch, steps }: BatchRun,
-  removedIds: string[],
-): Promise<VolumeLoss[]> {
-  const isNew = (id: string) => steps.some((each) => each.id === id && each.action.kind === 'create');
-  const createdIds = allApps(batch).flatMap(({ id, definition }) =>
-    isNew(id) && declaredVolumes(definition).length > 0 ? id : [],
-  );
-  const losses = await announceLosses(context, destination, removedIds, createdIds);
-  if (losses.length > 0 && destination.cluster) context.progress.note(`Using the cluster '${destination.name}'.`);
-  return losses;
+  const { group, removedIds, awaitedIds } = applyKeepRule(carried, running, mustStay);
+  return { change: { kind: 'putGroup', group }, removedIds, awaitedIds };
 }
 
 export const formatTitle = ({ titlePrefix = '' }: BatchRun['request'], roots: readonly string[]): string =>
   `${titlePrefix}${roots.join(', ')}`;
 
 /** Sends the batch to Marathon and waits until its apps run, or rolls it back on request. */
-export function submitBatch(
+export async function submitBatch(
   run: BatchRun,
-  { change, removedIds }: CompletedChange,
-  losses: readonly VolumeLoss[],
+  { change, removedIds, awaitedIds }: CompletedChange,
 ): Promise<Deployed> {
-  const { context, destination, request, options, roots, turn } = run;
+  const { context, destination, request, options, roots, awaitedApps = roots, turn } = run;
+  const losses = await announceLosses(context, destination, removedIds);
   const title = formatTitle(request, roots);
   const deployment = {
     title,
-    apps: run.awaitedApps ?? roots,
+    apps: awaitedIds?.filter((id) => awaitedApps.some((root) => isIdInGroup(id, root))) ?? awaitedApps,
     change,
     listOtherApps: turn.listOtherRoots,
     peer: turn.peer,
     onStored: () => turn.reach('stored'),
   };
   return withMaskedOutput(context, request.definitions, async (masked) => {
-    if (losses.length === 0 && !options.rollback) return runDeployment(masked, destination, deployment, options);
-    const { keepDataOfFailedApps, runRemoval } = await import('../../trash/remove.ts');
-    const mayClone = options.rollback && destination.cluster && deletesDestroyedVolumes(destination.cluster);
-    const recording = options.rollback ? recordGroups(destination.marathon, roots) : undefined;
+    if (!options.rollback) return runDeployment(masked, destination, deployment, options);
+    const { keepDataOfFailedApps } = await import('../../trash/remove.ts');
+    const mayClone = destination.cluster && deletesDestroyedVolumes(destination.cluster);
+    const recording = recordGroups(destination.marathon, roots);
     // A target may not let its user read the root group.
-    const groups = await (mayClone ? recording : recording?.catch(fallBackTo(undefined)));
+    const groups = await (mayClone ? recording : recording.catch(fallBackTo(undefined)));
     const beforeRollback = async (addedIds: string[], laterApps: readonly string[]) => {
       await keepDataOfFailedApps(masked, destination, { roots: addedIds, laterApps }, options);
       // A newly enforced role would keep the earlier apps out. What Marathon refuses now is tried again at the end.
       await groups?.restoreSettings().catch(publishIgnoredError);
     };
-    const removal = { roots: removedIds, deployment: { ...deployment, beforeRollback }, losses };
-    return runRemoval(masked, destination, removal, options).catch(async (error: unknown) => {
-      if (error instanceof DevclusterError && error.code === 'ROLLED_BACK')
-        await groups
-          ?.restoreAll()
-          .catch((cause: unknown) => masked.progress.warn(`The groups weren't rolled back: ${messageOf(cause)}`));
-      throw error;
-    });
+    return runDeployment(masked, destination, { ...deployment, beforeRollback }, options).catch(
+      async (error: unknown) => {
+        if (error instanceof DevclusterError && error.code === 'ROLLED_BACK')
+          await groups
+            ?.restoreAll()
+            .catch((cause: unknown) => masked.progress.warn(`The groups weren't rolled back: ${messageOf(cause)}`));
+        throw withLostData(error, losses);
+      },
+    );
   });
 }
 
-/**
- * Completes a rollback: removed apps, which have come back with empty volumes, get their data from the trash.
- * @returns the error to throw
- */
-export async function undoAfterFailure(run: BatchRun, error: unknown, losses: VolumeLoss[]): Promise<unknown> {
-  const { context, destination, options } = run;
-  if (!(error instanceof DevclusterError)) return error;
-  if (!options.rollback || losses.length === 0) return error;
+/** A rollback brings the apps back that a target has lost, but with empty volumes. */
+function withLostData(error: unknown, losses: readonly DataLoss[]): unknown {
+  if (!(error instanceof DevclusterError) || losses.length === 0) return error;
   // The error keeps the deployment's code if the rollback has failed too.
   if (error.code !== 'ROLLED_BACK' && !isFailedDeployment(error)) return error;
-  const { withDataRestored } = await import('../../trash/restore-after-rollback.ts');
-  return withDataRestored(context, destination, error, { ...options, losses });
+  const lines = losses.map((loss) => `${loss.app} has lost its data. ${describeLoss(loss)}`);
+  return amendError(error, { message: [error.message, ...lines].join('\n') });
 }

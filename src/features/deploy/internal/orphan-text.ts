@@ -10,7 +10,11 @@ export interface Orphan {
   id: string;
   /** Whether it is a catalog entry, which may be a group of apps. */
   isEntry: boolean;
+  /** Whether only its group's definition is known to lack it, as with a file that the project doesn't list. */
+  isOutsideProject?: boolean;
 }
+
+const nameSource = ({ isOutsideProject }: Orphan) => (isOutsideProject ? "its group's definition" : 'this project');
 
 function formatRemoval({ id, isEntry }: Orphan): string {
   return isEntry
@@ -22,16 +26,19 @@ function formatRemoval({ id, isEntry }: Orphan): string {
 export function describeOrphan(orphan: Orphan, losses: readonly DataLoss[]): string {
   const ownLosses = losses.filter(({ app }) => isIdInGroup(app, orphan.id));
   const dataText = ownLosses.map(describeLoss).join(' ') || 'It has no data in persistent volumes.';
-  return `${orphan.id} still runs, but this project no longer lists it. To remove it, run ${formatRemoval(orphan)}. ${dataText}`;
+  return `${orphan.id} still runs, but ${nameSource(orphan)} no longer lists it. To remove it, run ${formatRemoval(orphan)}. ${dataText}`;
 }
 
-/** An orphan that has another app's virtual host is usually that app under its former id, so a new host is no remedy. */
+/** An orphan that has another app's address is usually that app under its former id, so a new address is no remedy. */
 export function adviseRemovingOrphans(problems: Problems, orphans: readonly Orphan[]): Problems {
   const findings = problems.findings.map((finding) => {
     const orphan = orphans.find(({ id }) => id === finding.rivalApp);
-    return orphan
-      ? { ...finding, mayBeNew: true, remedy: `${orphan.id} has left this project. Run ${formatRemoval(orphan)}.` }
-      : finding;
+    if (!orphan) return finding;
+    return {
+      ...finding,
+      mayBeNew: true,
+      remedy: `${orphan.id} has left ${nameSource(orphan)}. Run ${formatRemoval(orphan)}.`,
+    };
   });
   return { ...problems, findings };
 }

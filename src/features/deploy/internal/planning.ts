@@ -1,6 +1,7 @@
 // The steps of `planDeployment` in deploy.ts.
 
 import { resolve } from 'node:path';
+import { isIdInGroup } from '#protocols/marathon/definition/path-id';
 import { countDesiredInstances } from '#protocols/marathon/workload';
 import { messageOf } from '#support/errors';
 import { folderContains } from '#support/files/links';
@@ -9,8 +10,10 @@ import { isTemporary } from '../../../cluster/state/record.ts';
 import { fillInLogins, readLogins } from '../../catalog/logins.ts';
 import type { OperationContext } from '../../context.ts';
 import { allApps } from '../../definitions/definition.ts';
+import type { MustStay } from '../../definitions/keep-members.ts';
 import { toLocalSettings } from '../../definitions/local-settings.ts';
 import type { RenderedDefinitions } from '../../definitions/render.ts';
+import { toAppDefinition } from '../../definitions/responses.ts';
 import { warnOfForeignEntries } from '../../jobs/foreign-entry-warning.ts';
 import { isWholeProject, warnOfUnknownApps } from '../../jobs/prepare-warnings.ts';
 import { assertDeployable, checkDefinitions } from '../../loading/check.ts';
@@ -22,10 +25,11 @@ import { listChangedIds, type Problems, warnOfProblems } from '../../loading/pro
 import { type SelectionOptions, type SelectionRequest, UnknownIdError } from '../../loading/selection.ts';
 import { recordPlannedApps } from '../../outdated/find.ts';
 import { refreshPlainSecret } from '../../preflight/check-secrets.ts';
+import { checkOrphanClashes } from '../../preflight/orphan-clashes.ts';
 import type { Finding } from '../../preflight/types.ts';
 import { createPlainSecretReader } from '../../secrets/cluster-secrets.ts';
 import type { Destination } from '../../targets/destination.ts';
-import { type DataLoss, isRestorable } from '../../trash/loss.ts';
+import type { DataLoss } from '../../trash/loss.ts';
 import { findLosses } from '../../trash/notices.ts';
 import { maskDifferences } from '../../versions/differences.ts';
 import { forgetRecoveredVersions } from '../../versions/seen-failures.ts';
@@ -37,6 +41,7 @@ import { type PlannedFiles, planFiles } from '../plan-files.ts';
 import type { PlannedChange, PlannedDeployment, PlanOptions } from '../types.ts';
 import { warnOfUnmountedVolumes } from './image-volumes.ts';
 import { isolateRejections, omitFailed } from './isolate-rejections.ts';
+import { createKeepRule } from './keep-rule.ts';
 import { useOwnFolders } from './own-folders.ts';
 import { listSteps, readOrderFacts } from './plan-steps.ts';
 import { checkBeforePush } from './push-images.ts';
@@ -52,7 +57,14 @@ export interface PlanRun {
   plainSecrets: ReturnType<typeof createPlainSecretReader> | undefined;
 }
 
-type Planned = PlannedFiles & { protectedIds: string[] };
+/** What stays although its group's definition lacks it. */
+interface Protection {
+  mustStay: MustStay;
+  /** The project's catalog entries, which stay without a warning. */
+  entryIds: string[];
+}
+
+type Planned = PlannedFiles & Pick<Protection, 'mustStay'>;
 
 export function createPlanRun(context: OperationContext, destination: Destination, options: PlanOptions): PlanRun {
   const { plainSecretsOf, image } = options;
@@ -150,14 +162,25 @@ async function completeSelection(
   return { ...request, network: cluster!.record.config.network, deployedInstances };
 }
 
+export async function decideProtection(run: PlanRun, loaded: DesiredFiles): Promise<Protection> {
+  const entryIds = await listProtectedEntries(run, loaded);
+  const isSave = run.options.isolation !== undefined;
+  return { entryIds, mustStay: createKeepRule(run.destination, { protectedIds: entryIds, isSave }) };
+}
+
 /** Rejects what Marathon would reject, and returns the other problems, such as those of preflight/internal/checks.ts. */
-export async function validateWithPreflight(run: PlanRun, loaded: DesiredFiles): Promise<Problems> {
+export async function validateWithPreflight(
+  run: PlanRun,
+  loaded: DesiredFiles,
+  { mustStay }: Protection,
+): Promise<Problems> {
   const { context, destination, options } = run;
   const { isolation, force = false, mayLackSecrets, logins } = options;
   if (loaded.definitions.length === 0) return { findings: [], warnings: [] };
   const definitions = omitFailed(loaded.definitions, isolation);
   const project = findWholeProject(run, loaded);
-  const check = () => checkDefinitions(context, destination, definitions, { force, mayLackSecrets, project, logins });
+  const check = () =>
+    checkDefinitions(context, destination, definitions, { force, mayLackSecrets, project, logins, mustStay });
   if (!isolation) return check();
   const errors = new Map<string, unknown>();
   const problems = await isolation.attempt(errors, 'project', check);
@@ -165,7 +188,9 @@ export async function validateWithPreflight(run: PlanRun, loaded: DesiredFiles):
   const countFailures = () => isolation.files.size + isolation.apps.size;
   const countBefore = countFailures();
   await isolateRejections(isolation, definitions, (part) =>
-    withMaskedOutput(context, definitions, (masked) => assertDeployable(masked, destination, part, { force, logins })),
+    withMaskedOutput(context, definitions, (masked) =>
+      assertDeployable(masked, destination, part, { force, logins, mustStay }),
+    ),
   );
   if (countFailures() === countBefore) throw errors.get('project');
   return { findings: [], warnings: [] };
@@ -175,13 +200,16 @@ export async function validateWithPreflight(run: PlanRun, loaded: DesiredFiles):
 export async function warnOfOrphans(
   { context, destination, options: { paths, isolation, isConfigured }, isDryRun }: PlanRun,
   { definitions, outlines, imageSet: { local } }: DesiredFiles,
-  { plans }: Planned,
+  { plans, omittedIds, running }: Planned,
   problems: Problems,
 ): Promise<Problems> {
-  const reading = { paths, definitions, outlines, local, plans, hasBrokenFiles: Boolean(isolation?.files.size) };
+  const hasBrokenFiles = Boolean(isolation?.files.size);
+  const reading = { paths, definitions, outlines, local, plans, omittedIds, hasBrokenFiles };
   const command = isConfigured ? 'up' : 'deploy';
   const orphans = await trackOrphans(context, destination, { ...reading, command: isDryRun ? 'preview' : command });
-  return adviseRemovingOrphans(problems, orphans);
+  const deployed = orphans.flatMap(({ id }) => running.apps.get(id) ?? []).map(toAppDefinition);
+  const findings = [...problems.findings, ...checkOrphanClashes(omitFailed(definitions, isolation), deployed)];
+  return adviseRemovingOrphans({ ...problems, findings }, orphans);
 }
 
 /** A preview shows all problems in full. */
@@ -220,26 +248,31 @@ export async function warnOfProjectMistakes(
 }
 
 /** Decides what happens to each app and pod. */
-export async function planActions(run: PlanRun, loaded: DesiredFiles): Promise<Planned> {
+export async function planActions(
+  run: PlanRun,
+  loaded: DesiredFiles,
+  { mustStay, entryIds }: Protection,
+): Promise<Planned> {
   const { context, destination } = run;
   const { isolation, save, deployedInputs } = run.options;
   const liveVersions = await run.options.findLiveVersions?.(loaded);
   const definitions = [...omitFailed(loaded.definitions, isolation)];
-  const protectedIds = await listProtectedEntries(run, loaded);
-  const policy = { protectedIds, deployedInputs, liveVersions };
+  const policy = { mustStay, deployedInputs, liveVersions };
   const planned = await planFiles(context, destination, { ...loaded, definitions }, policy, save);
   // A group seems to remove the members that were left out for their failures.
   const plans = planned.plans.filter(({ id }) => !isolation?.apps.has(id));
+  const isEntry = (id: string) => entryIds.some((root) => isIdInGroup(id, root));
+  const omittedIds = planned.omittedIds.filter((id) => !isolation?.apps.has(id) && !isEntry(id));
   // The first apps of a temporary cluster aren't compared with anything.
   if (!destination.cluster?.record.owner || planned.running.apps.size > 0)
     for (const [folder, error] of loaded.unreadFolders)
       context.progress.warn(
         `${messageOf(error)}\nFiles can't be compared, so apps that run from ${folder} count as changed.`,
       );
-  return { ...planned, plans, protectedIds };
+  return { ...planned, plans, omittedIds, mustStay };
 }
 
-/** The project's own files never remove its catalog entries. Any other file that the user names does what it says. */
+/** The project's own files never remove its catalog entries. Any other file may remove those without data. */
 async function listProtectedEntries(
   { context, destination: { cluster }, options }: PlanRun,
   { definitions }: DesiredFiles,
@@ -281,7 +314,7 @@ export async function prepareToDeploy(
   );
 }
 
-/** Masks the changes, adds what becomes of the data of removed apps, and divides the definitions into batches. */
+/** Masks the changes, marks the apps that a target loses with their data, and divides the definitions into batches. */
 export async function summarizePlan(
   run: PlanRun,
   { loaded, planned, findings }: { loaded: DesiredFiles; planned: Planned; findings: readonly Finding[] },
@@ -304,7 +337,7 @@ export async function summarizePlan(
     definitions,
     batches: planBatches(definitions, steps, orderFacts),
     orderFacts,
-    protectedIds: planned.protectedIds,
+    mustStay: planned.mustStay,
     changes: changes.map((change) => withDataOutcome(change, losses)),
     losses,
     images: loaded.images,
@@ -314,6 +347,5 @@ export async function summarizePlan(
 }
 
 function withDataOutcome(change: PlannedChange, losses: readonly DataLoss[]): PlannedChange {
-  const loss = change.change === 'remove' && losses.find(({ app }) => app === change.id);
-  return loss ? { ...change, data: isRestorable(loss) ? 'trash' : 'deleted' } : change;
+  return losses.some(({ app }) => app === change.id) ? { ...change, data: 'deleted' } : change;
 }

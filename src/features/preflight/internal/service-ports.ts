@@ -37,7 +37,13 @@ function checkSharedPort(rivals: readonly ServicePort[], checked: ReadonlySet<Pa
     if (own.workload === other.workload || !checked.has(own.workload)) return [];
     const problem = `${other.workload.id} has the service port ${own.port} too, and the load balancer serves only ${served.workload.id} on it`;
     const remedy = describeMove(own);
-    return createFinding(own.workload, { kind: 'balancer', field: 'servicePort', problem, remedy });
+    return createFinding(own.workload, {
+      kind: 'balancer',
+      field: 'servicePort',
+      problem,
+      remedy,
+      rivalApp: other.workload.id,
+    });
   });
 }
 

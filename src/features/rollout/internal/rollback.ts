@@ -29,8 +29,6 @@ import { createTimeToStop } from './time-to-stop.ts';
 
 /** What a rollback needs on upstream agents, where apps are stopped before their removal. */
 export interface RollbackPreparation {
-  /** The earlier definitions of the apps that were scaled to 0 for this deployment. */
-  stoppedApps?: DefinitionSnapshot | undefined;
   /** The callback gets the apps that the rollback will remove, and all that it will change. */
   beforeRollback?: ((removedIds: string[], changedIds: readonly string[]) => Promise<void>) | undefined;
 }

@@ -15,14 +15,12 @@ export interface RemovalChoice {
   id: string | undefined;
   /** The app that gets the data, which is another one after a rename. */
   target: string;
-  /** Whether `id` may name a removal whose volumes are empty. */
-  allowsEmpty?: boolean;
 }
 
 export function findRemoval(removals: readonly Removal[], choice: RemovalChoice): Removal | undefined {
-  const { app, id, target, allowsEmpty } = choice;
+  const { app, id, target } = choice;
   if (id === undefined) return defaultRemoval(removals, app, target);
-  return removals.find((each) => each.app === app && each.id === id && (allowsEmpty || hasData(each)));
+  return removals.find((each) => each.app === app && each.id === id && hasData(each));
 }
 
 /**

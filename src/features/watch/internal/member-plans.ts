@@ -16,7 +16,7 @@ export interface SaveBatch extends PlannedBatch {
   index: number;
   /** The roots of the batches that precede it. */
   earlierRoots: string[];
-  /** The apps that its group no longer has. */
+  /** The apps that its group removes. */
   removedIds: string[];
 }
 

@@ -1,8 +1,6 @@
 // Plans one save as far as its files allow, and finds out which apps each failure belongs to.
 import { resolve } from 'node:path';
 import { isIdInGroup } from '#protocols/marathon/definition/path-id';
-import { adaptCommands } from '#support/command-lines';
-import { DevclusterError } from '#support/errors';
 import { folderContains } from '#support/files/links';
 import { fallBackTo } from '#support/ignored-errors';
 import { fetchDeployedDefinitions, fetchWorkloads } from '../../../clients/workloads.ts';
@@ -120,7 +118,6 @@ export async function planSave(
   live.images = builtImages;
   planner.changedIds = new Set([...(planner.changedIds ?? []), ...listChangedIds(planned.changes)]);
   await rejectUnconfirmedRemovals(planned, isolation, planner.confirmedRemovals);
-  rejectDataLosses(planned, isolation);
   const fileErrors = new Map([...isolation.files].map(([path, error]) => [resolve(context.cwd, path), error]));
   const planErrors = attributeErrors(planner, renderedApps, fileErrors, isolation.apps);
   const sound = omitFailedApps(planned, isolation, planErrors);
@@ -180,19 +177,6 @@ async function rejectUnconfirmedRemovals(
 }
 
 const hasGroupOf = ({ groups }: Definitions, app: string): boolean => groups.some(({ id }) => isIdInGroup(app, id));
-
-/** Fails each file whose group would lose an app with data. A typing mistake in an id is the likely cause. */
-function rejectDataLosses({ definitions, losses }: PlannedDeployment, isolation: FailureIsolation): void {
-  for (const file of definitions) {
-    const apps = losses.map(({ app }) => app).filter((app) => hasGroupOf(file, app));
-    if (apps.length === 0) continue;
-    const message = `Not deployed: that would remove ${apps.join(', ')} with its data`;
-    const hint = adaptCommands(
-      'Correct the definition and save it. If you mean it, run `devcluster deploy` once without --watch.',
-    );
-    isolation.files.set(file.source, new DevclusterError('conflict', 'WOULD_DELETE_DATA', message, { hint }));
-  }
-}
 
 /** Updates the known apps, and returns the error of each one that has failed by itself or with its file. */
 function attributeErrors(

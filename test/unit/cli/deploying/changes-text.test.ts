@@ -42,7 +42,7 @@ it.each([
   ['removes the app and its volume', 'remove', 1, 0, {}],
 ])('says "%s"', (text, kind, before, after, fields) => {
   const action = { kind, instances: { before, after }, ...fields };
-  const changes = [{ id: '/a', change: 'update', differences: [], data: 'trash', action }];
+  const changes = [{ id: '/a', change: 'update', differences: [], data: 'deleted', action }];
   const planned = { changes, losses: [], batches: [] } as never;
   expect(formatPlan(planned, createStyle(false))).toBe(`~ /a changes\n    ${text}`);
 });

@@ -267,7 +267,7 @@ describe('the rollback of a deployment', () => {
   });
 });
 
-describe('a group that removes an app with data', () => {
+describe('a group that removes an app with data from a target', () => {
   const db = healthyApp('/shop/db', { container: { volumes: [{ containerPath: 'data', persistent: { size: 1 } }] } });
   const group = toDefinitions('shop.json', { id: '/shop', apps: [{ id: 'web', cmd: 'serve' }] });
 

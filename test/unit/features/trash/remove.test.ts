@@ -167,15 +167,6 @@ describe('a removal on upstream agents', () => {
     await expectUnharmed();
   });
 
-  it('points to the trash for an app that a partly refused change has removed', async () => {
-    const { remove, destination, apps } = await createShop();
-    destination.marathon.removeGroup = async () => {
-      const removed = apps.splice(1, 1).map(({ id }) => id);
-      throw new DevclusterError('usage', 'MARATHON_INVALID', 'refused', { details: { removed } });
-    };
-    await expect(remove()).rejects.toThrow(/trash restore \/shop\/db.*starts \/shop\/queue again/s);
-  });
-
   it("starts the apps again if a volume can't be cloned", async () => {
     const { node, remove, expectUnharmed } = await createShop();
     writeFileSync(join(node.workDir, 'clones'), '');

@@ -1,12 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { megabyte } from '#protocols/devcluster/budgets';
 import type { TrashEntry } from '#protocols/devcluster/trash';
-import { DevclusterError } from '#support/errors';
+import type { DevclusterError } from '#support/errors';
 import { describeEvictions, type TrashChange } from '../../../../src/features/trash/evictions.ts';
-import type { VolumeLoss } from '../../../../src/features/trash/notices.ts';
 import { removalsOf } from '../../../../src/features/trash/removals.ts';
 import { restoreRemoval } from '../../../../src/features/trash/restore.ts';
-import { withDataRestored } from '../../../../src/features/trash/restore-after-rollback.ts';
 import { createApp, createEntry, createFakeCluster, type FakeAgent, volumeOf } from '../fake-data-cluster.ts';
 
 const volumes = [volumeOf('/db')];
@@ -92,23 +90,6 @@ describe('a restore from the trash', () => {
     const { error, changes, session } = await failRestore([createApp('/db')], { entries }, { volumes, onChange });
     expect(error.message).toMatch(/still in the trash.*trash restore \/db --id/);
     expect([changes.at(-1), session.journal.read()]).toEqual(['DELETE trash/pause', undefined]);
-  });
-});
-
-describe('the error of a deployment that was rolled back', () => {
-  it.each<[VolumeLoss['outcome'], RegExp]>([
-    ['disk', /\/db has lost its data/],
-    ['later', /once its node is back, run .*trash restore \/db/],
-    ['trash', /Restoring the data of \/db failed \(it hasn't arrived in the trash\); run .*trash restore \/db/],
-  ])('says what became of data with the outcome %s', async (outcome, expected) => {
-    // This entry is from an earlier removal, so it must not be restored in place of the lost volume.
-    const entries = [createEntry('/db', { volume: volumeOf('/db').replace(/0$/, '1') })];
-    const { context, destination, changes } = await createFakeCluster([], { entries });
-    const failure = new DevclusterError('deployment', 'DEPLOYMENT_TIMEOUT', 'It failed');
-    const losses = [{ app: '/db', outcome, volumes }];
-    const error = await withDataRestored(context, destination, failure, { losses, timeoutSeconds: 5 });
-    expect(error.message.split('\n')).toEqual(['It failed', expect.stringMatching(expected)]);
-    expect([error.code, changes]).toEqual([failure.code, []]);
   });
 });
 

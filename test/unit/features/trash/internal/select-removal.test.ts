@@ -9,11 +9,10 @@ it('`trash restore` suggests the catalog entry of that name if the trash has it'
   expect(notInTrashHint(removals, '/catalog/postgres')).toContain('choose with --id');
 });
 
-it('finds an empty removal by its id only for a rollback', () => {
+it('finds no empty removal by its id', () => {
   const removals = [{ id: 'empty', app: '/db', bytes: 0, missing: 0 } as Removal];
   const choice = { app: '/db', id: 'empty', target: '/db' };
   expect(findRemoval(removals, choice)).toBeUndefined();
-  expect(findRemoval(removals, { ...choice, allowsEmpty: true })).toBe(removals[0]);
 });
 
 it("doesn't suggest a volume that a restore has created", () => {
