@@ -485,6 +485,15 @@ describe('several clusters', { tags: ['release'] }, () => {
 });
 
 describe('a snapshot with data', { tags: ['release'] }, () => {
+  it('removes an added app with data, which a deployment of its group has kept', async () => {
+    await using cluster = await start({});
+    await cluster.deploy({ id: '/data', enforceRole: true, apps: [volumeApp('/data/db')] });
+    await cluster.deploy({ id: '/data', enforceRole: true, apps: [] });
+    expect(await cluster.marathon.apps()).toMatchObject([{ id: '/data/db', tasksRunning: 1 }]);
+    await cluster.reset();
+    expect(await cluster.marathon.apps()).toEqual([]);
+  });
+
   it('brings back the data of apps that a test has changed, broken or removed, and ends with the cluster', async () => {
     const check = {
       protocol: 'COMMAND',

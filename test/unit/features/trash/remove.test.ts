@@ -138,7 +138,7 @@ describe('a removal on upstream agents', () => {
     expect([warnings[0], requests]).toEqual([expect.stringMatching(/deletes its data.*unreachable/), ['remove /shop']]);
   });
 
-  it("warns that a group's update by the library deletes the data", async () => {
+  it('warns that a removal by the library deletes the data', async () => {
     const { context, destination, warnings } = await createShop();
     await announceLosses({ ...context, clonesRemovedVolumes: false }, destination, ['/shop/db']);
     expect(warnings).toEqual([expect.stringMatching(/deletes its data.*only commands such as `devcluster remove`/)]);
