@@ -309,7 +309,7 @@ export interface HostPathInfo {
   owner?: string | undefined;
 }
 
-/** A host folder of which a temporary cluster has its own, with the same owner. @internal */
+/** A host folder of which a test's or a worktree's cluster has its own, with the same owner. @internal */
 export interface OwnFolder extends Pick<HostPathInfo, 'owner'> {
   path: string;
 }
@@ -333,17 +333,22 @@ export interface DockerFeatures {
   /** Whether tasks can have a folder of this machine as a volume. */
   seesFolder(plan: ClusterPlan, folder: string): Promise<boolean>;
   /**
-   * Creates the volume that a temporary cluster has in place of a named one.
+   * Creates the volume that a cluster has in place of a named one.
    * @internal
    */
   createOwnVolume(cluster: string, name: string): Promise<void>;
+  /**
+   * Lists the names that the cluster's own volumes have in Docker, including the one with its own folders.
+   * @internal
+   */
+  listOwnVolumes(cluster: string): Promise<string[]>;
   /**
    * Looks a path up on the daemon's machine. The result is undefined if tasks can't find it there.
    * @internal
    */
   inspectHostPath(cluster: string, path: string): Promise<HostPathInfo | undefined>;
   /**
-   * Creates the folders that a temporary cluster has in place of the host's, unless they exist.
+   * Creates the folders that a cluster has in place of the host's, unless they exist.
    * @internal
    */
   createOwnFolders(cluster: string, folders: readonly OwnFolder[]): Promise<void>;

@@ -5,6 +5,7 @@ import { fallBackTo } from '#support/ignored-errors';
 import type { FoundCluster } from '../../runtime/types.ts';
 import type { ClusterContext } from '../context.ts';
 import { readLocalNodes } from '../data/inventory.ts';
+import { mayHaveOwnMounts } from '../data/own-mounts.ts';
 import { createSecretStore } from '../data/secret-store.ts';
 import { mayHaveVolumes } from '../data/stored-data.ts';
 import { mayHaveUnrecordedData } from '../data/unrecorded-data.ts';
@@ -104,7 +105,12 @@ async function mayHaveRecoverableData(
 ): Promise<boolean> {
   const secrets = createSecretStore(context.records.paths.cluster(name).secretsDir).list();
   const hasSecrets = await secrets.then(({ length }) => length > 0, fallBackTo(true));
-  return record?.hasData === true || hasSecrets || mayHaveUnrecordedData(context, name);
+  return (
+    record?.hasData === true ||
+    hasSecrets ||
+    (await mayHaveOwnMounts(context, name)) ||
+    mayHaveUnrecordedData(context, name)
+  );
 }
 
 /** Formats a line that says why the cluster would be removed, and what happens to its data. */

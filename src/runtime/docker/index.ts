@@ -66,6 +66,7 @@ import {
   startUnit,
   updateExistingRouter,
 } from './units.ts';
+import { listOwnVolumes } from './volumes.ts';
 import { watchUnits } from './watch.ts';
 
 /** Runs each node in a Docker engine: as a container, or as several that share a network. */
@@ -147,6 +148,8 @@ function createFeatures(runtimeState: DockerRuntimeState, env: RuntimeOptions['e
     missingParts: (plan) => engine.with((docker) => findMissingParts(docker, plan)),
     seesFolder: (plan, folder) => engine.with((docker) => canMountFolder(docker, plan, folder)),
     createOwnVolume,
+    listOwnVolumes: (cluster) =>
+      engine.with((docker) => listOwnVolumes(docker, { cluster, folder: paths.cluster(cluster).folder })),
     async inspectHostPath(cluster, path) {
       const { inspectHostPath } = await import('./own-folders.ts');
       const probe = await describeProbe(cluster);

@@ -1,4 +1,4 @@
-// Inspects paths on the daemon's machine, and creates a temporary cluster's own folders there. Containers do the work,
+// Inspects paths on the daemon's machine, and creates a cluster's own folders there. Containers do the work,
 // since the daemon may be on another machine.
 import type Docker from 'dockerode';
 import { DevclusterError } from '#support/errors';

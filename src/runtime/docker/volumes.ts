@@ -1,5 +1,6 @@
 // Creates the volumes of a cluster. A volume that exists keeps its data and its labels.
 import type Docker from 'dockerode';
+import { nameOwnVolume } from '#protocols/docker/own-volume-settings';
 import { labels, portForwarderName, volumeName } from '../../components/docker-names.ts';
 import type { NodeAllocation } from '../../topology/types.ts';
 import { nameInUseError, statusOf } from './engine/errors.ts';
@@ -51,6 +52,16 @@ function isVolumeMissing(docker: Docker, name: string): Promise<boolean> {
 
 export async function ensureForwarderVolume(docker: Docker, owner: VolumeOwner): Promise<void> {
   await ensureVolume(docker, portForwarderName(owner.cluster), owner);
+}
+
+/** An own volume without a folder's label is listed too, since the cluster's removal deletes it. */
+export async function listOwnVolumes(docker: Docker, { cluster, folder }: VolumeOwner): Promise<string[]> {
+  const { Volumes } = await docker.listVolumes({ filters: { label: [`${labels.cluster}=${cluster}`] } });
+  return (Volumes ?? [])
+    .filter(
+      ({ Name, Labels }) => Name.startsWith(nameOwnVolume(cluster, '')) && (Labels[labels.folder] ?? folder) === folder,
+    )
+    .map(({ Name }) => Name);
 }
 
 async function ensureVolume(

@@ -157,6 +157,13 @@ describe('prune', () => {
     expect(notes.at(-1)).toContain(advice);
   });
 
+  it('spares own host folders whose record is damaged', async () => {
+    await bringUp();
+    await mkdir(join(folder, 'devcluster/test/host-folders/srv'), { recursive: true });
+    await writeFile(recordFile(), '{');
+    expect(await findOrphanedClusters(context)).toEqual([]);
+  });
+
   it('removes an unfinished cluster without data', async () => {
     await failToBringUp(true);
     const orphans = await findOrphanedClusters(context);

@@ -190,6 +190,7 @@ export function fakeDockerRuntime(features: Partial<DockerFeatures> = {}): FakeR
     inspectPorts: async () => undefined,
     readAccessProblems: async () => ({}),
     async createOwnVolume() {},
+    listOwnVolumes: async () => [],
     inspectHostPath: async () => undefined,
     async createOwnFolders() {},
     async openPorts() {},
