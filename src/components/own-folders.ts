@@ -1,4 +1,4 @@
-// Names the place where a temporary cluster in Docker keeps the folders that it has in place of the host's.
+// Names the place where a cluster in Docker keeps the folders that it has in place of the host's.
 import { posix } from 'node:path';
 import { nameOwnVolume } from '#protocols/docker/own-volume-settings';
 

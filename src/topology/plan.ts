@@ -30,12 +30,12 @@ export interface PlanInput {
   /** Is set if the upstream programs get a gate. */
   gate?: { sudoUid?: number | undefined } | undefined;
   /** Whether the cluster has its own Docker volumes in place of the named ones of its apps. */
-  isTemporary?: boolean;
+  usesOwnMounts?: boolean;
 }
 
 /** Plans everything that will run. Pure: the same input gives the same plan. */
 export function makePlan(input: PlanInput): ClusterPlan {
-  const { config, allocation, runtime, engine, marathonPrincipal, gate, isTemporary } = input;
+  const { config, allocation, runtime, engine, marathonPrincipal, gate, usesOwnMounts } = input;
   const nodeAllocations = new Map(allocation.nodes.map((nodeAllocation) => [nodeAllocation.name, nodeAllocation]));
   const allocationOf = (node: NodeConfig): NodeAllocation => {
     const nodeAllocation = nodeAllocations.get(node.name);
@@ -58,7 +58,7 @@ export function makePlan(input: PlanInput): ClusterPlan {
       engine: engines[component],
       engines,
       marathonPrincipal,
-      ownVolumes: isTemporary ? { cluster: config.name, nodeVolume: volumeName(config.name, node.name) } : undefined,
+      ownVolumes: usesOwnMounts ? { cluster: config.name, nodeVolume: volumeName(config.name, node.name) } : undefined,
     });
     const services = componentsOf(node, listEnabledComponents(config)).map((component) =>
       componentDefinitions[component].plan(contextOf(component)),

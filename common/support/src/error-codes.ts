@@ -21,7 +21,8 @@ export const errorCodes = {
   },
   'Files and disk space': {
     DISK_FULL: "The disk of this machine, or Docker's, is full.",
-    OWN_FOLDER_FAILED: "A temporary cluster can't create the folder that it has in place of a host folder.",
+    OWN_FOLDER_FAILED:
+      "A test's or a worktree's cluster can't create the folder that it has in place of a host folder.",
     NO_SPACE: 'The disk is too full to record which addresses and ports the cluster uses.',
     NOT_PERMITTED: 'The system denied access to a file or folder.',
     NOT_WRITABLE: "The folder that records which addresses and ports are taken can't be written.",

@@ -1,7 +1,8 @@
 import { makePlan } from '../../topology/plan.ts';
 import type { ClusterContext, OpenCluster } from '../context.ts';
 import type { DaemonMismatch } from '../daemon/mismatch.ts';
-import { isTemporary, type PlannedRecord } from '../state/record.ts';
+import { usesOwnMounts } from '../data/own-mounts.ts';
+import type { PlannedRecord } from '../state/record.ts';
 import { buildAllocationRequest } from '../up/allocate.ts';
 import { pullImages } from '../up/pull-images.ts';
 import { reportMissingParts, reportSubnetChange } from './missing-parts.ts';
@@ -29,7 +30,7 @@ export async function repairMissingParts(
     ...record,
     allocation,
     dockerDaemon: runtime.docker?.daemons.current,
-    plan: makePlan({ ...record, allocation, isTemporary: isTemporary(record) }),
+    plan: makePlan({ ...record, allocation, usesOwnMounts: usesOwnMounts(record) }),
   };
   await context.records.write(movedRecord);
   return { ...cluster, record: movedRecord };

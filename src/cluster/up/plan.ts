@@ -5,9 +5,10 @@ import { trace } from '#support/logging/trace';
 import { makePlan } from '../../topology/plan.ts';
 import type { OpenCluster } from '../context.ts';
 import { createListing, listFound } from '../data/listing.ts';
+import { usesOwnMounts } from '../data/own-mounts.ts';
 import { listDataIds, mayGetFiles } from '../data/stored-data.ts';
 import { createNodeStopRun, stopNodes } from '../nodes/stop-nodes.ts';
-import { isTemporary, type PlannedRecord } from '../state/record.ts';
+import type { PlannedRecord } from '../state/record.ts';
 import type { AllocatedCluster } from './allocate.ts';
 import { comparePlans, type PlanChanges } from './config-changes.ts';
 import type { SignedAliases } from './https-aliases.ts';
@@ -26,7 +27,7 @@ export function planCluster(
   { record, runtime }: AllocatedCluster,
   aliases: Pick<SignedAliases, 'isNew'>,
 ): PlannedCluster {
-  const input = { ...record, isTemporary: isTemporary(record) };
+  const input = { ...record, usesOwnMounts: usesOwnMounts(record) };
   const plan = makePlan(input);
   // Running nodes get new aliases as a file, so those outdate no unit.
   const network = { ...record.config.network, aliases: previous?.config.network.aliases };

@@ -83,7 +83,7 @@ function replaceParameterPath(
   return key === 'volume' || key === 'v' ? value.replace(/^[^:]+(?=:)/, replaceMatch) : undefined;
 }
 
-/** Whether a mount names a Docker volume, of which a temporary cluster has its own. */
+/** Whether a mount names a Docker volume, of which a test's or a worktree's cluster has its own. */
 export function isNamedVolume({ kind, source }: MountSource): boolean {
   return kind === 'dockerVolume' && !source.startsWith(containerPrefix);
 }

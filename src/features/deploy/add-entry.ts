@@ -11,6 +11,7 @@ import { adaptCommands, verbatim } from '#support/command-lines';
 import { amendError, DevclusterError } from '#support/errors';
 import { tryLock } from '#support/files/lock';
 import { fallBackTo } from '#support/ignored-errors';
+import { usesOwnMounts } from '../../cluster/data/own-mounts.ts';
 import { isTemporary } from '../../cluster/state/record.ts';
 import { statePaths } from '../../runtime/paths.ts';
 import { labelEntryData } from '../catalog/data-label.ts';
@@ -39,6 +40,7 @@ import { removeAfterFailedStart } from '../trash/failed-start.ts';
 import { noteEarlierData } from '../trash/notices.ts';
 import { runGroupChange } from './change-group.ts';
 import { useOwnFolders } from './internal/own-folders.ts';
+import { createOwnVolumes } from './internal/own-volumes.ts';
 
 /** The default timeout for an entry, whose image may have to be pulled first; the help of `catalog` states it. */
 export const entryTimeoutSeconds = 600;
@@ -84,7 +86,8 @@ async function findEntry(
   const prepared = await withEntry(text, lookup, async (entry) => {
     const rendered = await prepareEntry(entry, entryDestination, choices);
     const { cluster } = destination;
-    if (cluster && isTemporary(cluster.record) && choices.isConfigured)
+    // An entry that a test adds itself shares its host folders, as the test's own apps do.
+    if (cluster && usesOwnMounts(cluster.record) && (choices.isConfigured || !isTemporary(cluster.record)))
       rendered.definitions = (await useOwnFolders({ context, cluster, isDryRun: false }, [rendered.definitions]))[0]!;
     if (!destination.cluster) assertImagesFilledIn(rendered.definitions);
     if (!isBuiltIn(entry)) await assertNoStrictViolations(destination, [rendered.definitions]);
@@ -107,6 +110,7 @@ async function deployEntry(
   options: DeployOptions,
 ): Promise<Deployed> {
   const deployment = { title: `add ${id}`, apps: [id], change: toChange(definitions) };
+  await createOwnVolumes(context, destination, [definitions]);
   await noteEarlierData(context, destination, [definitions]);
   try {
     return await runGroupChange(context, destination, deployment, { ...options, logsInstanceChanges: false });

@@ -139,7 +139,7 @@ export async function beginDeployments(
   if (definitions.flatMap(allApps).some(({ definition }) => hasFilledValues(definition)))
     assertLoginsAreCurrent(definitions, readLogins(await destination.marathon.apps()));
   await createEnclosingGroups(destination, definitions);
-  await createOwnVolumes(destination, definitions);
+  await createOwnVolumes(context, destination, definitions);
   await noteEarlierData(context, destination, definitions);
   await recordPatchedFields(context, destination, definitions);
   const warnOfMovedVips = await watchVips(context, destination);

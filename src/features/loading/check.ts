@@ -14,7 +14,7 @@ import { checkSecrets } from '../preflight/check-secrets.ts';
 import { findProblems } from '../preflight/find-problems.ts';
 import { readLoginEnvironment } from '../preflight/login-environment.ts';
 import type { AppWarning } from '../preflight/types.ts';
-import { assertAgentsSupport } from '../preflight/upstream-agents.ts';
+import { assertAgentsReplaceVolumes, assertAgentsSupport } from '../preflight/upstream-agents.ts';
 import { describeUpstreamIssues } from '../preflight/upstream-issues.ts';
 import { assertMarathonCanLaunch } from '../preflight/upstream-marathon.ts';
 import { assertPasswordsMatch, describeSuspectPasswords } from '../preflight/wrong-passwords.ts';
@@ -90,6 +90,7 @@ export async function assertDeployable(
 ): Promise<void> {
   await validateDefinitions(destination.marathon, definitions, { force, mustStay });
   if (destination.cluster) assertAgentsSupport(destination.cluster.plan, definitions);
+  if (destination.cluster) assertAgentsReplaceVolumes(destination.cluster.record, definitions);
   await assertMarathonCanLaunch(destination, definitions);
   await assertNoStrictViolations(destination, definitions);
   if (!mayLackSecrets) await checkSecrets(context, destination, definitions);

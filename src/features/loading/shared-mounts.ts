@@ -6,13 +6,8 @@ import { folderContains } from '#support/files/links';
 import { fallBackTo } from '#support/ignored-errors';
 import { fetchDeployedDefinitions } from '../../clients/workloads.ts';
 import { createClusterClients } from '../../cluster/access/clients.ts';
-import {
-  type ClusterRecord,
-  createRecordStore,
-  isPlanned,
-  isTemporary,
-  type RecordStore,
-} from '../../cluster/state/record.ts';
+import { locateOwnFolderRoot, usesOwnMounts } from '../../cluster/data/own-mounts.ts';
+import { createRecordStore, isPlanned, type PlannedRecord, type RecordStore } from '../../cluster/state/record.ts';
 import type { OperationContext } from '../context.ts';
 import { allApps, type Definitions } from '../definitions/definition.ts';
 import {
@@ -33,17 +28,19 @@ const timeoutMs = 3_000;
 
 export async function warnOfSharedMounts(
   { env, progress }: OperationContext,
-  record: ClusterRecord,
+  record: PlannedRecord,
   definitions: readonly Definitions[],
 ): Promise<void> {
   const { name: ownName, worktree } = record;
   const writableMounts = definitions
     .flatMap(allApps)
-    .flatMap(({ id, definition }) => selectShared(record, id, listWritableMounts(definition)));
+    .flatMap(({ id, definition }) => selectShared(env, record, id, listWritableMounts(definition)));
   if (writableMounts.length === 0) return;
   const records = createRecordStore(env);
   const compareWith = async (name: string) => {
-    const mounts = await untilAborted(fetchMounts(records, name), createTimeoutSignal(timeoutMs)).catch(fallBackTo([]));
+    const mounts = await untilAborted(fetchMounts(env, records, name), createTimeoutSignal(timeoutMs)).catch(
+      fallBackTo([]),
+    );
     for (const own of writableMounts) {
       const other = mounts.find((each) => haveCommonFiles(each, own) && !onlyEncloses(each, own, worktree?.folder));
       if (other) progress.warn(describeSharedMount(own, other, name, worktree ? 'This worktree' : 'Tests'));
@@ -52,16 +49,25 @@ export async function warnOfSharedMounts(
   await Promise.all((await records.names()).filter((name) => name !== ownName).map(compareWith));
 }
 
-async function fetchMounts(records: RecordStore, name: string): Promise<AppMount[]> {
+async function fetchMounts(env: OperationContext['env'], records: RecordStore, name: string): Promise<AppMount[]> {
   const record = await records.read(name);
   if (!isPlanned(record) || record.phase !== 'up') return [];
   const deployed = await fetchDeployedDefinitions(createClusterClients(record.plan, timeoutMs).marathon);
-  return [...deployed].flatMap(([app, definition]) => selectShared(record, app, listMounts({ ...definition })));
+  return [...deployed].flatMap(([app, definition]) => selectShared(env, record, app, listMounts({ ...definition })));
 }
 
-/** A temporary cluster doesn't share the named volumes that it writes to. */
-function selectShared(record: ClusterRecord, app: string, mounts: readonly MountSource[]): AppMount[] {
-  return mounts.filter((mount) => !(isTemporary(record) && isNamedVolume(mount))).map((mount) => ({ ...mount, app }));
+/** A cluster with its own mounts shares neither its own folders nor the named volumes that it writes to. */
+function selectShared(
+  env: OperationContext['env'],
+  record: PlannedRecord,
+  app: string,
+  mounts: readonly MountSource[],
+): AppMount[] {
+  const isOwn = (mount: MountSource) =>
+    mount.kind === 'hostPath'
+      ? folderContains(locateOwnFolderRoot(env, record.plan), mount.source)
+      : isNamedVolume(mount);
+  return mounts.filter((mount) => !(usesOwnMounts(record) && isOwn(mount))).map((mount) => ({ ...mount, app }));
 }
 
 /** A mount of the main checkout also contains the worktrees inside it, but its app doesn't use their files. */

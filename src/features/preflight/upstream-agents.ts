@@ -6,9 +6,12 @@
 import { readMesosFlag } from '#protocols/mesos/read-flag';
 import { DevclusterError } from '#support/errors';
 import { formatEngineOption } from '#support/wording';
+import { usesOwnMounts } from '../../cluster/data/own-mounts.ts';
+import type { PlannedRecord } from '../../cluster/state/record.ts';
 import { servicesOf } from '../../topology/services.ts';
-import type { ClusterPlan } from '../../topology/types.ts';
+import type { ClusterPlan, NodePlan } from '../../topology/types.ts';
 import { allApps, type Definitions, isPod } from '../definitions/definition.ts';
+import { isNamedVolume, listMounts } from '../definitions/mounts.ts';
 import { imagesOf, listObjects, type RawDefinition } from '../definitions/shape.ts';
 
 /**
@@ -27,6 +30,24 @@ export function assertAgentsSupport(plan: ClusterPlan, definitions: readonly Def
   const message = ["This cluster's upstream agents can't run:", ...problems].join('\n');
   throw new DevclusterError('usage', 'UNSUPPORTED_BY_AGENTS', message, {
     hint: `Use apps with "type": "DOCKER", or a cluster with ${formatEngineOption('embedded')}, which runs these as they are.`,
+  });
+}
+
+/**
+ * Rejects named volumes if the cluster has its own, and an upstream agent lacks the sidecar that would replace them.
+ * @throws DevclusterError usage / UNSUPPORTED_BY_AGENTS
+ */
+export function assertAgentsReplaceVolumes(record: PlannedRecord, definitions: readonly Definitions[]): void {
+  const lacksSidecar = (node: NodePlan) =>
+    servicesOf(node).some(({ component, container }) => component === 'mesos-agent' && container) &&
+    !node.units.some(({ sidecar }) => sidecar);
+  if (!usesOwnMounts(record) || !record.plan.nodes.some(lacksSidecar)) return;
+  const apps = definitions.flatMap(allApps).filter(({ definition }) => listMounts(definition).some(isNamedVolume));
+  if (apps.length === 0) return;
+  const ids = apps.map(({ id }) => id).join(', ');
+  const message = `This cluster can't give ${ids} its own Docker volumes, since \`work_dir\` has moved its upstream agents' folder`;
+  throw new DevclusterError('usage', 'UNSUPPORTED_BY_AGENTS', message, {
+    hint: `Remove the agents' flag \`work_dir\`, or use a cluster with ${formatEngineOption('embedded')}.`,
   });
 }
 

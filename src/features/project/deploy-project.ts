@@ -1,6 +1,7 @@
 // Deploys a loaded project on its cluster, with the steps of `deploy`. Only the catalog entries are its own.
 
 import { isDeepStrictEqual } from 'node:util';
+import { readReplacedFolders } from '../../cluster/data/own-mounts.ts';
 import { predictLogins } from '../catalog/configured-entries.ts';
 import { describeEntryDestination } from '../catalog/destination.ts';
 import { readLogins, unknownLogin } from '../catalog/logins.ts';
@@ -17,7 +18,7 @@ import { addEntries } from './add-entries.ts';
 import type { Project } from './project.ts';
 
 export interface PlannedProject extends PlannedDeployment {
-  /** Plans again if the entries that have been added meanwhile have other logins than this plan expects. */
+  /** Plans again if the entries that have been added meanwhile have other logins or own folders than this plan expects. */
   update(): Promise<PlannedDeployment>;
 }
 
@@ -47,10 +48,15 @@ export async function planProject(
   const names = [...expected].flatMap(([name, login]) =>
     usedNames.includes(name) || login === unknownLogin ? name : [],
   );
+  // An app that reads an entry's host folder must get the folder that the cluster has in its place.
+  const countOwnFolders = () => readReplacedFolders(context.env, destination.name).folders.length;
+  const plannedFolderCount = countOwnFolders();
   const update = async () => {
-    if (names.length === 0) return planned;
+    const hasSameFolders = countOwnFolders() === plannedFolderCount;
+    if (names.length === 0 && hasSameFolders) return planned;
     const logins = readLogins(await destination.marathon.apps());
-    if (names.every((name) => isDeepStrictEqual(logins.get(name), expected.get(name)))) return planned;
+    if (hasSameFolders && names.every((name) => isDeepStrictEqual(logins.get(name), expected.get(name))))
+      return planned;
     // The first plan has given all warnings.
     return plan({ ...context, progress: { ...context.progress, note() {}, warn() {} } }, logins);
   };

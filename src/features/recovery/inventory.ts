@@ -121,7 +121,7 @@ function findHolder(ids: readonly string[], nodes: readonly AgentVolumes[]): Vol
   return undefined;
 }
 
-/** Whether `down` deletes the data. Host paths and Docker volumes outlive the cluster. */
+/** Whether the data is in a persistent volume, and not in a host path or a Docker volume. */
 export function isPersistentVolume({ kind }: UncoveredData): boolean {
   return kind !== 'hostPath' && kind !== 'dockerVolume';
 }

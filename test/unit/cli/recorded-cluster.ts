@@ -49,7 +49,7 @@ export async function recordCluster({ cwd, env }: Project, url: string, edit?: (
   const { record: created } = await up(context, { loaded: withoutBlocked, keepFailed: false, wait: false, claim });
   if (blocked) {
     created.config.network = { ...created.config.network, blocked };
-    created.plan = makePlan({ ...created, isTemporary: false });
+    created.plan = makePlan({ ...created, usesOwnMounts: false });
   }
   const record: PlannedRecord = JSON.parse(JSON.stringify(created).replace(/http:\/\/[\d.]+:\d+/g, url));
   edit?.(record);

@@ -56,7 +56,7 @@ export interface ServerSettings {
   nodeContainer: string;
   /** Maps the node's folders to their Docker volumes, if tasks mount subpaths of those volumes instead of the folders' paths. */
   subpathVolumes: Readonly<Record<string, string>>;
-  /** Is set in a temporary cluster, whose tasks get its own Docker volumes in place of named ones. */
+  /** Is set in a test's or a worktree's cluster, whose tasks get its own Docker volumes in place of named ones. */
   ownVolumes: OwnVolumeSettings;
   /** The host ports that Marathon gives only to apps that name them. Upstream may give them to any app. */
   fixedPorts: readonly number[] | undefined;

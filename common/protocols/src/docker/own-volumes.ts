@@ -1,7 +1,7 @@
 /**
- * Gives a temporary cluster its own Docker volume in place of each named one that its tasks can write to, so that tests
- * don't change the data of another cluster. The embedded agent and the sidecar of an upstream agent apply this to each
- * container, however its task was deployed. The volumes have the cluster's labels, so they are removed with it.
+ * Gives a test's or a worktree's cluster its own Docker volume in place of each named one that its tasks can write to, so
+ * that they don't change the data of another cluster. The embedded agent and the sidecar of an upstream agent apply this to
+ * each container, however its task was deployed. The volumes have the cluster's labels, so they are removed with its data.
  */
 import { dockerLabels } from '../devcluster/docker-labels.ts';
 import { callEngine, type EngineConnection, ignoreNotFound } from './engine.ts';

@@ -1,7 +1,7 @@
 /**
  * Serves the part of Docker's API that `docker create` uses, and adds a task's secrets to the request on its way to the
  * engine. So no value passes the docker command, and no route returns one. See #protocols/devcluster/task-secrets.
- * In a temporary cluster, it also replaces named volumes by the cluster's own.
+ * In a test's or a worktree's cluster, it also replaces named volumes by the cluster's own.
  */
 import { chmod, open, rm } from 'node:fs/promises';
 import { posix } from 'node:path';

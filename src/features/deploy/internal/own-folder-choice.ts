@@ -1,4 +1,4 @@
-// Decides which host folders a temporary cluster replaces by its own.
+// Decides which host folders a test's or a worktree's cluster replaces by its own.
 import { folderContains } from '#support/files/links';
 
 /** An app's mount of a host path outside the checkout. */
@@ -26,16 +26,24 @@ export function selectOwnMounts(mounts: readonly HostMount[], ownFolders: readon
   return mounts.filter(({ path }) => written.some((folder) => folderContains(folder, path)));
 }
 
-/** Returns one line for each folder that no earlier deployment has replaced. */
-export function describeNewFolders(
+/** Lists each folder that no earlier deployment has replaced, with the ids of its writers. */
+export function listNewFolders(
   mounts: readonly HostMount[],
   ownFolders: readonly string[],
-  isReadOnlyEnforced: boolean,
-): string[] {
-  const caution = isReadOnlyEnforced ? '' : ', but local processes can write to it even then';
+): { apps: string; source: string }[] {
   const writers = mounts.filter(({ isProjectWriter, path }) => isProjectWriter && !ownFolders.includes(path));
-  return [...Map.groupBy(writers, ({ path }) => path).values()].map((group) => {
-    const apps = [...new Set(group.map(({ app }) => app))].join(', ');
-    return `This temporary cluster gives ${apps} an empty folder in place of ${group[0]!.source}, so that tests can't change your files. Mount it as RO to share it${caution}.`;
-  });
+  return [...Map.groupBy(writers, ({ path }) => path).values()].map((group) => ({
+    apps: [...new Set(group.map(({ app }) => app))].join(', '),
+    source: group[0]!.source,
+  }));
+}
+
+export function describeTestFolder(apps: string, source: string, isReadOnlyEnforced: boolean): string {
+  const caution = isReadOnlyEnforced ? '' : ', but local processes can write to it even then';
+  return `This temporary cluster gives ${apps} an empty folder in place of ${source}, so that tests can't change your files. Mount it as RO to share it${caution}.`;
+}
+
+/** The note doesn't advise a read-only mount, since readers keep the replacement as long as the cluster has its data. */
+export function describeWorktreeMount(apps: string, replacement: string, source: string): string {
+  return `This worktree's cluster gives ${apps} ${replacement} in place of ${source}. It is deleted with the cluster's data, and snapshots don't cover it.`;
 }

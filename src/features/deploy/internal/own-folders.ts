@@ -1,16 +1,21 @@
 /**
- * Gives a temporary cluster an empty folder of its own in place of each host folder that the project's apps can write to.
+ * Gives a test's or a worktree's cluster an empty folder in place of each host folder that the project's apps can write to.
  * Agents replace named volumes, but they know neither the checkout nor who has deployed a task, so the definitions are
  * changed instead. The own folders keep the host's paths below one root, so that nested mounts stay nested.
  */
 import { mkdir, stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
-import { findCheckout, isInCheckout, toRealPath } from '#support/files/checkout';
-import { readTextIfExists, writeFileAtomic } from '#support/files/file-io';
+import { type Checkout, findCheckout, isInCheckout, toRealPath } from '#support/files/checkout';
 import { folderContains, resolveLinks } from '#support/files/links';
 import { fallBackTo } from '#support/ignored-errors';
-import { locateOwnFolders } from '../../../components/own-folders.ts';
-import { statePaths } from '../../../runtime/paths.ts';
+import {
+  addReplacedFolders,
+  locateOwnFolderRoot,
+  type ReplacedFolders,
+  readReplacedFolders,
+} from '../../../cluster/data/own-mounts.ts';
+import { findClusterFolder } from '../../../cluster/state/checkouts.ts';
+import { isTemporary } from '../../../cluster/state/record.ts';
 import type { HostPathInfo, OwnFolder } from '../../../runtime/types.ts';
 import type { OperationContext } from '../../context.ts';
 import { allApps, type Definitions, mapApps } from '../../definitions/definition.ts';
@@ -20,43 +25,42 @@ import { listMounts, listWritableMounts, replaceHostPaths } from '../../definiti
 import { imagesOf, type RawDefinition } from '../../definitions/shape.ts';
 import type { ClusterDestination } from '../../targets/destination.ts';
 import type { PlanOptions } from '../types.ts';
-import { describeNewFolders, type HostMount, isKernelPath, selectOwnMounts } from './own-folder-choice.ts';
+import {
+  describeTestFolder,
+  describeWorktreeMount,
+  type HostMount,
+  isKernelPath,
+  listNewFolders,
+  selectOwnMounts,
+} from './own-folder-choice.ts';
 
 interface OwnFolderRun {
   context: OperationContext;
   cluster: ClusterDestination['cluster'];
   /** It is undefined if all definitions are the project's. */
-  options?: Pick<PlanOptions, 'paths' | 'isConfigured' | 'listProjectPaths'> | undefined;
+  options?: Pick<PlanOptions, 'paths' | 'isConfigured' | 'listProjectPaths' | 'save'> | undefined;
   isDryRun: boolean;
 }
 
-/** What earlier deployments have replaced. These apps keep the own folders, even if a test deploys them again. */
-interface Replaced {
-  folders: string[];
-  apps: string[];
-}
-
-/** Creates a temporary cluster's own folders. @returns the definitions with those folders */
+/** Creates a cluster's own folders. @returns the definitions with those folders */
 export async function useOwnFolders<D extends Definitions>(run: OwnFolderRun, files: readonly D[]): Promise<D[]> {
   const { context, cluster } = run;
   if (!files.flatMap(allApps).some(({ definition }) => listHostPaths(run, definition).length > 0)) return [...files];
-  const { folder } = statePaths(context.env).cluster(cluster.plan.name);
-  const root = cluster.runtime.docker
-    ? locateOwnFolders(cluster.plan.name, cluster.plan.nodes[0]!.allocation.dataDir)
-    : join(folder, 'host-folders');
-  const storeFile = join(folder, 'host-folders.json');
-  const earlier: Replaced = JSON.parse((await readTextIfExists(storeFile)) ?? '{"folders":[],"apps":[]}');
+  const root = locateOwnFolderRoot(context.env, cluster.plan);
+  const earlier = readReplacedFolders(context.env, cluster.plan.name);
   // A definition that was read back from Marathon has the own folders already.
   const hostMounts = (await listHostMounts(run, files, earlier)).filter(({ source }) => !folderContains(root, source));
   const candidates = selectOwnMounts(hostMounts, earlier.folders);
   const folders = await inspectFolders(run, candidates, earlier);
   const mounts = candidates.filter((mount) => folders.some(({ path }) => path === mount.path));
   if (mounts.length === 0) return [...files];
-  for (const line of describeNewFolders(mounts, earlier.folders, cluster.runtime.docker !== undefined))
-    context.progress.warn(line);
+  reportNewFolders(run, mounts, earlier);
   if (!run.isDryRun) {
-    await createFolders(run, root, folders);
-    await writeFileAtomic(storeFile, JSON.stringify(addReplaced(earlier, mounts)));
+    const paths = folders.map(({ path }) => path);
+    // In Docker, the creation takes a container, which would delay each save of `--watch`.
+    const isUnchangedSave = run.options?.save && paths.every((path) => earlier.folders.includes(path));
+    if (!isUnchangedSave) await createFolders(run, root, folders);
+    addReplacedFolders(context.env, cluster.plan.name, { folders: paths, apps: mounts.map(({ app }) => app) });
   }
   return files.map((file) =>
     mapApps(file, (definition, id) =>
@@ -66,6 +70,17 @@ export async function useOwnFolders<D extends Definitions>(run: OwnFolderRun, fi
       }),
     ),
   );
+}
+
+function reportNewFolders(
+  { context: { progress }, cluster }: OwnFolderRun,
+  mounts: readonly HostMount[],
+  earlier: ReplacedFolders,
+): void {
+  for (const { apps, source } of listNewFolders(mounts, earlier.folders))
+    if (isTemporary(cluster.record))
+      progress.warn(describeTestFolder(apps, source, cluster.runtime.docker !== undefined));
+    else progress.note(describeWorktreeMount(apps, 'an empty folder', source));
 }
 
 /** In Docker, a task without an image only sees the paths of its node's container. */
@@ -78,35 +93,45 @@ function listHostPaths({ cluster }: OwnFolderRun, definition: RawDefinition): st
 async function listHostMounts(
   run: OwnFolderRun,
   files: readonly Definitions[],
-  earlier: Replaced,
+  earlier: ReplacedFolders,
 ): Promise<HostMount[]> {
-  const { configFile, nestedWorktree } = run.cluster.record;
-  const projectFolder = folderOf(run.context, { file: configFile });
+  const { record } = run.cluster;
+  const projectFolder = folderOf(run.context, { file: record.configFile });
   const isProjectFile = await createProjectFileTest(run, projectFolder);
-  const checkouts = [
-    findCheckout(nestedWorktree ?? projectFolder),
-    // A definition from another repository runs the files of that checkout.
-    ...files.flatMap(({ sources }) => (sources ? findCheckout(sources) : [])).filter(({ isVersioned }) => isVersioned),
-  ];
-  const mounts = files.flatMap((file) => {
+  // The recorded paths of a worktree are outdated after a move, until its next `up`.
+  const worktreeFolder = record.worktree && findClusterFolder(record);
+  const ownCheckout = findCheckout(worktreeFolder ?? record.nestedWorktree ?? projectFolder);
+  const allCheckouts = files.flatMap(findSourceCheckout);
+  return files.flatMap((file) => {
     const isProject = isProjectFile(file);
     const apps = allApps(file).filter(({ id }) => isProject || earlier.apps.includes(id));
-    return apps.flatMap(({ id: app, definition }) =>
+    // In a cluster that lasts, an app's folder must not depend on the other files that a command deploys.
+    const checkouts = [ownCheckout, ...(isTemporary(record) ? allCheckouts : findSourceCheckout(file))];
+    const mounts = apps.flatMap(({ id: app, definition }) =>
       listHostPaths(run, definition).map((source) => {
         const isProjectWriter = isProject && listWritableMounts(definition).some((each) => each.source === source);
         return { app, source, path: resolveHostPath(source), isProjectWriter };
       }),
     );
+    return mounts.filter(({ path }) => !isKernelPath(path) && !checkouts.some((each) => isInCheckout(each, path)));
   });
-  return mounts.filter(({ path }) => !isKernelPath(path) && !checkouts.some((each) => isInCheckout(each, path)));
 }
 
-/** A test's objects have no `sources`, and its own files aren't among the project's paths. */
+/** A definition from another repository runs the files of that checkout. */
+function findSourceCheckout({ sources }: Definitions): Checkout[] {
+  return sources ? [findCheckout(sources)].filter(({ isVersioned }) => isVersioned) : [];
+}
+
+/**
+ * A test's objects have no `sources`, and its own files aren't among the project's paths. In a worktree's cluster, every
+ * file counts as the project's.
+ */
 async function createProjectFileTest(
   { context: { cwd }, cluster, options }: OwnFolderRun,
   projectFolder: string,
 ): Promise<(file: Definitions) => boolean> {
   if (!options) return () => true;
+  if (!isTemporary(cluster.record)) return ({ sources }) => sources !== undefined;
   // Only the configuration can name a command that prints definitions.
   const isConfigured = options.isConfigured || options.paths.some((path) => typeof path !== 'string');
   const paths = [
@@ -131,7 +156,7 @@ function resolveHostPath(path: string): string {
 async function inspectFolders(
   run: OwnFolderRun,
   mounts: readonly HostMount[],
-  earlier: Replaced,
+  earlier: ReplacedFolders,
 ): Promise<OwnFolder[]> {
   const folders = [...new Map(mounts.map(({ path, source }) => [path, source]))].map(async ([path, source]) => {
     const info = earlier.folders.includes(path) ? undefined : await inspectPath(run, source);
@@ -150,11 +175,4 @@ async function inspectPath({ cluster }: OwnFolderRun, path: string): Promise<Hos
 async function createFolders({ cluster }: OwnFolderRun, root: string, folders: readonly OwnFolder[]): Promise<void> {
   if (cluster.runtime.docker) return cluster.runtime.docker.createOwnFolders(cluster.plan.name, folders);
   for (const { path } of folders) await mkdir(join(root, path), { recursive: true });
-}
-
-function addReplaced({ folders, apps }: Replaced, mounts: readonly HostMount[]): Replaced {
-  return {
-    folders: [...new Set([...folders, ...mounts.map(({ path }) => path)])],
-    apps: [...new Set([...apps, ...mounts.map(({ app }) => app)])],
-  };
 }

@@ -6,7 +6,7 @@ import { countDesiredInstances } from '#protocols/marathon/workload';
 import { messageOf } from '#support/errors';
 import { folderContains } from '#support/files/links';
 import { fetchWorkloads } from '../../../clients/workloads.ts';
-import { isTemporary } from '../../../cluster/state/record.ts';
+import { usesOwnMounts } from '../../../cluster/data/own-mounts.ts';
 import { fillInLogins, readLogins } from '../../catalog/logins.ts';
 import type { OperationContext } from '../../context.ts';
 import { allApps } from '../../definitions/definition.ts';
@@ -132,10 +132,10 @@ export async function fillInCatalog({ destination, options }: PlanRun, loaded: D
   return { ...loaded, definitions };
 }
 
-/** Replaces the host folders that the project's apps could change from a temporary cluster. */
+/** Replaces the host folders that the project's apps could change from a test's or a worktree's cluster. */
 export async function replaceHostFolders(run: PlanRun, loaded: DesiredFiles): Promise<DesiredFiles> {
   const { cluster } = run.destination;
-  if (!cluster || !isTemporary(cluster.record)) return loaded;
+  if (!cluster || !usesOwnMounts(cluster.record)) return loaded;
   const definitions = await withMaskedOutput(run.context, loaded.definitions, (context) =>
     useOwnFolders({ ...run, context, cluster }, loaded.definitions),
   );

@@ -221,36 +221,51 @@ describe.skipIf(noGit)("a worktree's cluster", () => {
   });
 
   it.each([
-    ['../uploads', '../uploads', true],
-    ['in/x', '.', false],
-    ['in/x', 'in/x/data', true],
-  ])("that writes to %s, while the main checkout's mounts %s, warns: %s", async (own, other, warns) => {
-    const { at, up } = await createCheckouts();
-    const mount = (path: string) => ({
-      container: { type: 'MESOS', volumes: [{ hostPath: at(path).cwd, containerPath: 'files', mode: 'RW' }] },
-    });
-    await up('.', { '/v2/apps': { apps: [runningApp('/web', mount(other))] } });
-    await up('in/x', { '/v2/info': { version: '1.8.0', marathon_config: {} } });
-    const file = at('in/x/marathon.json').cwd;
-    await writeFile(file, JSON.stringify({ id: '/web', cmd: 'serve', ...mount(own) }));
-    const { code, stderr } = await runCommand(at('in/x'), ['deploy', '--dry-run', file]);
-    expect([code, stderr.includes("of the running cluster 'test' mounts")], stderr).toEqual([0, warns]);
-  });
+    ['../uploads', '../uploads', undefined, true],
+    ['../uploads', '../uploads', true, false],
+    ['../uploads', '..', true, false],
+    ['in/x', '.', true, false],
+    ['in/x', 'in/x/data', true, true],
+  ] as const)(
+    "that writes to %s, while the main checkout's mounts %s, with own mounts: %s, warns: %s",
+    async (own, other, hasOwnMounts, warns) => {
+      const { at, records, up } = await createCheckouts();
+      const mount = (path: string) => ({
+        container: { type: 'MESOS', volumes: [{ hostPath: at(path).cwd, containerPath: 'files', mode: 'RW' }] },
+      });
+      await up('.', { '/v2/apps': { apps: [runningApp('/web', mount(other))] } });
+      await records.write({
+        ...(await up('in/x', { '/v2/info': { version: '1.8.0', marathon_config: {} } })),
+        hasOwnMounts,
+      });
+      const file = at('in/x/marathon.json').cwd;
+      await writeFile(file, JSON.stringify({ id: '/web', cmd: 'serve', ...mount(own) }));
+      const { code, stderr } = await runCommand(at('in/x'), ['deploy', '--dry-run', file]);
+      expect([code, stderr.includes("of the running cluster 'test' mounts")], stderr).toEqual([0, warns]);
+    },
+  );
 
   it.each([
-    [{}, true],
-    [{ wasTemporary: true }, false],
-  ] as const)('that writes to a Docker volume of a cluster with %j warns: %s', async (fields, warns) => {
-    const { at, records, up } = await createCheckouts();
-    const external = { name: 'uploads', provider: 'dvdi', options: { 'dvdi/driver': 'local' } };
-    const mount = { container: { type: 'MESOS', volumes: [{ external, containerPath: 'files', mode: 'RW' }] } };
-    await records.write({ ...(await up('.', { '/v2/apps': { apps: [runningApp('/web', mount)] } })), ...fields });
-    await up('in/x', { '/v2/info': { version: '1.8.0', marathon_config: {} } });
-    const file = at('in/x/marathon.json').cwd;
-    await writeFile(file, JSON.stringify({ id: '/web', cmd: 'serve', ...mount }));
-    const { stderr } = await runCommand(at('in/x'), ['deploy', '--dry-run', file]);
-    expect(stderr.includes('can write to the Docker volume uploads'), stderr).toBe(warns);
-  });
+    [{}, undefined, true],
+    [{}, true, false],
+    [{ wasTemporary: true }, undefined, false],
+  ] as const)(
+    'that writes to a Docker volume of a cluster with %j, with own mounts: %s, warns: %s',
+    async (fields, hasOwnMounts, warns) => {
+      const { at, records, up } = await createCheckouts();
+      const external = { name: 'uploads', provider: 'dvdi', options: { 'dvdi/driver': 'local' } };
+      const mount = { container: { type: 'MESOS', volumes: [{ external, containerPath: 'files', mode: 'RW' }] } };
+      await records.write({ ...(await up('.', { '/v2/apps': { apps: [runningApp('/web', mount)] } })), ...fields });
+      await records.write({
+        ...(await up('in/x', { '/v2/info': { version: '1.8.0', marathon_config: {} } })),
+        hasOwnMounts,
+      });
+      const file = at('in/x/marathon.json').cwd;
+      await writeFile(file, JSON.stringify({ id: '/web', cmd: 'serve', ...mount }));
+      const { stderr } = await runCommand(at('in/x'), ['deploy', '--dry-run', file]);
+      expect(stderr.includes('can write to the Docker volume uploads'), stderr).toBe(warns);
+    },
+  );
 
   it('ignores fixed ports in later `up`s too', async () => {
     const { up } = await createCheckouts({ ports: { marathon: 18080 } });

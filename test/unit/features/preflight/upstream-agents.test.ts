@@ -1,9 +1,10 @@
 import { expect, it } from 'vitest';
 import { messageOf } from '#support/errors';
+import type { PlannedRecord } from '../../../../src/cluster/state/record.ts';
 import { applyDefaults } from '../../../../src/config/defaults.ts';
 import type { Engine, RawConfig } from '../../../../src/config/types.ts';
 import { toDefinitions } from '../../../../src/features/definitions/definition.ts';
-import { assertAgentsSupport } from '../../../../src/features/preflight/upstream-agents.ts';
+import { assertAgentsReplaceVolumes, assertAgentsSupport } from '../../../../src/features/preflight/upstream-agents.ts';
 import { makePlan } from '../../../../src/topology/plan.ts';
 import { makeAllocation } from '../../cluster/fakes.ts';
 
@@ -46,4 +47,19 @@ it('accepts everything if the user has set these flags, also as variables', () =
 
 it('accepts everything for embedded agents', () => {
   expect(listRejected('embedded')).toEqual([]);
+});
+
+it('rejects a named volume only if the cluster has its own, and its upstream agents have no sidecar', () => {
+  const parameters = [{ key: 'volume', value: 'rows:/rows' }];
+  const db = toDefinitions('db.json', { id: '/db', container: { type: 'DOCKER', docker: { ...docker, parameters } } });
+  const check = (fields: object, flags: Record<string, string>) => () => {
+    const config = applyDefaults({ components: { 'mesos-agent': { flags } } }, 'test');
+    const plan = makePlan({ config, allocation: makeAllocation(config), runtime: 'docker', engine: 'mesos' });
+    assertAgentsReplaceVolumes({ ...fields, plan } as PlannedRecord, [db]);
+  };
+  expect(check({ hasOwnMounts: true }, { work_dir: '/var/lib/agent' })).toThrow(
+    "can't give /db its own Docker volumes",
+  );
+  expect(check({ hasOwnMounts: true }, {})).not.toThrow();
+  expect(check({}, { work_dir: '/var/lib/agent' })).not.toThrow();
 });

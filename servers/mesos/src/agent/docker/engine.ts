@@ -96,7 +96,7 @@ export interface AgentDockerClient {
   pull(image: string, auth: RegistryAuth | undefined, signal: AbortSignal): Promise<void>;
   /** @returns the new container's id */
   create(name: string, request: ContainerRequest): Promise<string>;
-  /** Creates the volumes that a temporary cluster has in place of named ones. @returns the request with those volumes */
+  /** Creates the volumes that the cluster has in place of named ones. @returns the request with those volumes */
   useOwnVolumes(request: ContainerRequest, settings: OwnVolumeSettings): Promise<ContainerRequest>;
   /** @param network its name or id @returns undefined when it doesn't exist */
   findNetwork(network: string): Promise<NetworkInspect | undefined>;
