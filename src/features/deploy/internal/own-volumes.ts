@@ -18,10 +18,10 @@ export async function createOwnVolumes(
   { cluster }: Destination,
   definitions: DefinitionFiles,
 ): Promise<void> {
-  const docker = cluster?.runtime.docker;
-  if (!docker || !usesOwnMounts(cluster.record)) return;
+  if (!cluster || !usesOwnMounts(cluster.record)) return;
+  const { docker } = cluster.runtime;
   const writers = listVolumeWriters(definitions);
-  if (writers.length === 0) return;
+  if (!docker || writers.length === 0) return;
   const { name } = cluster.record;
   const existing = await docker.listOwnVolumes(name);
   const notes: string[] = [];
