@@ -177,10 +177,21 @@ async function removeCluster(
  * @returns whether Docker had containers or data to remove
  */
 async function removeEverywhere(context: ClusterContext, name: string, options: DownOptions): Promise<boolean> {
-  const { keepData, isNamed } = options;
+  const { keepData } = options;
   // Without a plan, the tasks' own times are unknown.
   const graceMs = keepData ? appGraceMs : undefined;
+  // Docker comes first, since the local removal deletes the file that proves whose Docker's cluster is.
+  const wasInDocker = await removeFromDocker(context, name, { ...options, graceMs });
   await (await context.runtime('process')).remove(name, { keepData, graceMs });
+  return wasInDocker;
+}
+
+async function removeFromDocker(
+  context: ClusterContext,
+  name: string,
+  { graceMs, ...options }: DownOptions & { graceMs: number | undefined },
+): Promise<boolean> {
+  const { keepData, isNamed } = options;
   const docker = await context.detectDocker();
   if (!docker?.available || (await isLeftToOtherOwner(context, name, options))) return false;
   const runtime = await context.runtime('docker');

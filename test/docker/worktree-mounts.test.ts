@@ -22,7 +22,7 @@ it.skipIf(none)("gives a worktree's cluster a folder and a volume that last as l
     progress: noProgress,
     signal: AbortSignal.any([]),
   });
-  const deleteCluster = () => down(context, name, { keepData: false, wait: true, isNamed: true });
+  const deleteCluster = () => down(context, name, { keepData: false, wait: true });
   onTestFinished(async () => {
     await deleteCluster();
     await workspace.close();
@@ -50,7 +50,6 @@ it.skipIf(none)("gives a worktree's cluster a folder and a volume that last as l
   const prepare = [{ app: '/web', run: 'echo job >>/uploads/list; echo job >>/rows/list' }];
   const settings = {
     name: workspace.cluster,
-    worktrees: 'separate',
     nodes: [{ ports: 4 }],
     samples: false,
     apps: ['web.json'],
@@ -79,8 +78,7 @@ it.skipIf(none)("gives a worktree's cluster a folder and a volume that last as l
   expect(await fix.run('diff', '--json').json()).toMatchObject({ changes: [{ id: '/web', change: 'none' }] });
   await fix.spawn('job', 'run', '--app', '/web', '--', 'sh', '-c', 'echo run >>/uploads/list; echo run >>/rows/list');
 
-  await fix.run('down', '--keep-data', '--json').json();
-  expect(await mayHaveOwnMounts(context, name)).toBe(true);
+  expect((await fix.run('down')).stdout).toContain('Kept for the next `up`: its host folders and Docker volumes.');
   runGit(main, 'worktree', 'move', '../fix', '../moved');
   await moved.run('up', '--json').json();
   for (const command of ['stop', 'start']) await moved.run(command, '--json').json();

@@ -4,6 +4,7 @@ import { messageOf } from '#support/errors';
 import { type ClusterContext, connectToCluster } from '../../cluster/context.ts';
 import { findDaemonMismatch } from '../../cluster/daemon/mismatch.ts';
 import { readDataToDelete } from '../../cluster/data/inventory.ts';
+import { mayHaveOwnMounts } from '../../cluster/data/own-mounts.ts';
 import {
   hasDataOutsideNodes,
   mayGetFiles,
@@ -39,11 +40,12 @@ export async function findData(
 ): Promise<FoundData> {
   try {
     if (await isSavedForRemoval(context, record)) return { kinds: [], secrets: [] };
-    const [kinds, secrets] = await Promise.all([
+    const [kinds, hasMounts, secrets] = await Promise.all([
       findNodeData(context, name, record),
+      mayHaveOwnMounts(context, name),
       findUnsourcedSecrets(context, name, record, readSecretSources),
     ]);
-    return { kinds, secrets };
+    return { kinds: hasMounts ? [...kinds, 'mounts'] : kinds, secrets };
   } catch (error) {
     if (!context.signal.aborted) context.progress.warn(`The data of '${name}' can't be read: ${messageOf(error)}`);
     return { kinds: ['unknown'], secrets: [] };

@@ -14,7 +14,7 @@ import {
   type ReplacedFolders,
   readReplacedFolders,
 } from '../../../cluster/data/own-mounts.ts';
-import { findClusterFolder } from '../../../cluster/state/checkouts.ts';
+import { findOwnerFolder } from '../../../cluster/state/checkouts.ts';
 import { isTemporary } from '../../../cluster/state/record.ts';
 import type { HostPathInfo, OwnFolder } from '../../../runtime/types.ts';
 import type { OperationContext } from '../../context.ts';
@@ -99,7 +99,7 @@ async function listHostMounts(
   const projectFolder = folderOf(run.context, { file: record.configFile });
   const isProjectFile = await createProjectFileTest(run, projectFolder);
   // The recorded paths of a worktree are outdated after a move, until its next `up`.
-  const worktreeFolder = record.worktree && findClusterFolder(record);
+  const worktreeFolder = record.worktree && findOwnerFolder(record);
   const ownCheckout = findCheckout(worktreeFolder ?? record.nestedWorktree ?? projectFolder);
   const allCheckouts = files.flatMap(findSourceCheckout);
   return files.flatMap((file) => {
