@@ -8,7 +8,7 @@ import { fallBackTo } from '#support/ignored-errors';
 import { locateAgentFolder } from '../../components/agent-folder.ts';
 import { agentVolumeName, volumeName } from '../../components/docker-names.ts';
 import { nodeNamePattern } from '../../config/names.ts';
-import type { ClusterConfig, RuntimeKind } from '../../config/types.ts';
+import type { ClusterConfig } from '../../config/types.ts';
 import type { StatePaths } from '../../runtime/paths.ts';
 import { findAgentFolders, openLocalFolder } from '../../runtime/process/agent-folder.ts';
 import type { AgentFolder } from '../../runtime/types.ts';
@@ -26,7 +26,6 @@ import {
   mayHaveVolumes,
   type NodeData,
   type RemovedNodeData,
-  type UnrecordedNode,
 } from './stored-data.ts';
 
 interface ReadOptions extends ListOptions {
@@ -51,7 +50,7 @@ export async function readDataToDelete(cluster: OpenCluster, options: ReadOption
 }
 
 /** The removal deletes the folders of all local nodes, and in Docker every volume with the cluster's name. */
-async function readUnrecordedNodes({ record, runtime }: OpenCluster, options: ReadOptions): Promise<UnrecordedNode[]> {
+async function readUnrecordedNodes({ record, runtime }: OpenCluster, options: ReadOptions): Promise<RemovedNodeData[]> {
   const isUnrecordedFolder = (node: string, agentDir: string) =>
     record.runtime !== 'process' || agentDir !== locateLocalFolder(record, options.paths, node);
   const isUnrecordedVolume = (name: string, volume: string) => {
@@ -66,13 +65,7 @@ async function readUnrecordedNodes({ record, runtime }: OpenCluster, options: Re
       ?.readAgentVolumes(record.name, readDockerNode, options.signal, isUnrecordedVolume)
       .catch((error: unknown) => [createUnreadableNodes(error)]),
   ]);
-  const describe = (kind: RuntimeKind) => (data: NodeData) => ({
-    node: data.node,
-    ids: listDataIds(data),
-    runtime: kind,
-    hasOtherWorkDir: kind === record.runtime && record.plan.nodes.some(({ name }) => name === data.node),
-  });
-  const nodes = [...localNodes.map(describe('process')), ...dockerNodes.map(describe('docker'))];
+  const nodes = [...localNodes, ...dockerNodes].map((data) => ({ node: data.node, ids: listDataIds(data) }));
   return nodes.filter(({ ids }) => mayInclude(ids));
 }
 

@@ -1,7 +1,6 @@
 // What a cluster holds, and the questions that commands have about it. inventory.ts does the reading.
 
 import type { TrashEntry } from '#protocols/devcluster/trash';
-import type { RuntimeKind } from '../../config/types.ts';
 import type { AgentContent, StoredVolume } from './agents/types.ts';
 import { createListing, createUnknownListing, type Listing, listFound, mayInclude } from './listing.ts';
 
@@ -16,20 +15,13 @@ export interface RemovedNodeData {
   ids: Listing<string>;
 }
 
-/** A cluster that lost its record may have had other nodes, or another runtime, than its new record names. */
-export interface UnrecordedNode extends RemovedNodeData {
-  runtime: RuntimeKind;
-  /** Whether the node is still there, and only its agent has moved to another folder. */
-  hasOtherWorkDir: boolean;
-}
-
 export interface ClusterData {
   /** The nodes that have an agent. */
   nodes: readonly NodeData[];
   /** The nodes that have left the cluster, except for those that are known to have no data. */
   removedNodes: readonly RemovedNodeData[];
-  /** The nodes of an earlier cluster that may have data. Only a removal looks for them. */
-  unrecordedNodes?: readonly UnrecordedNode[];
+  /** The nodes of an earlier cluster whose record was lost, if they may have data. Only a removal looks for them. */
+  unrecordedNodes?: readonly RemovedNodeData[];
 }
 
 export const mayHaveFiles = ({ isEmpty }: Pick<StoredVolume, 'isEmpty'>): boolean => !isEmpty;
@@ -45,11 +37,6 @@ export function mayHaveVolumes(nodes: readonly NodeData[], matches?: (volume: St
 
 export function mayHaveTrash(nodes: readonly NodeData[]): boolean {
   return nodes.some(({ trash }) => mayInclude(trash, isFilled));
-}
-
-/** Lists the nodes that may have a volume, even an empty one, or data in their trash. */
-export function listNodesWithData({ nodes }: ClusterData): string[] {
-  return nodes.filter((each) => mayHaveVolumes([each]) || mayHaveTrash([each])).map(({ node }) => node);
 }
 
 export function hasDataOutsideNodes({ removedNodes, unrecordedNodes = [] }: ClusterData): boolean {

@@ -38,14 +38,11 @@ export function createNodeStopRun(
   return { runtime, plan, progress, drains: !owner && !stopsQuickly };
 }
 
-/** Stops whole nodes with their tasks. @param resignTimeoutMs how long the leaders may take to resign before that */
-export async function stopNodes(
-  run: NodeStopRun,
-  nodes: readonly NodePlan[],
-  resignTimeoutMs = selectResignTimeoutMs(nodes),
-): Promise<void> {
+/** Stops whole nodes with their tasks. */
+export async function stopNodes(run: NodeStopRun, nodes: readonly NodePlan[]): Promise<void> {
   const { runtime, plan } = run;
   const stopsAllControlNodes = plan.nodes.every((node) => !node.control || nodes.includes(node));
+  const resignTimeoutMs = selectResignTimeoutMs(nodes);
   const electionsLeft = stopsAllControlNodes && settlesWithin(leaveElections(runtime, plan, nodes), resignTimeoutMs);
   const stopNode = async (node: NodePlan) => {
     const [shouldDrain] = await Promise.all([needsDrain(run, node, { orMayHang: true }), electionsLeft]);

@@ -35,10 +35,7 @@ export function addStrayVolumes(inventory: Inventory, { workloads, nodes, remove
 }
 
 /** @param missingIds the volumes that no node of the cluster has, which stand for those of a node that can't be listed */
-export function listDataOfRemovedNodes(
-  nodes: readonly RemovedNodeData[],
-  missingIds: readonly string[] = [],
-): UncoveredData[] {
+function listDataOfRemovedNodes(nodes: readonly RemovedNodeData[], missingIds: readonly string[]): UncoveredData[] {
   return nodes.flatMap(({ node, ids }): UncoveredData[] => {
     const volumes = ids.isKnown ? ids.items : missingIds;
     if (volumes.length === 0) return [{ app: '', kind: 'removedNode', source: '', node }];

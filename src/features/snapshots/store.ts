@@ -22,7 +22,7 @@ export interface SnapshotStore {
   /** @throws if the folder can't be read */
   listNames(): string[];
   /** Returns an unused name with the local date and time. */
-  chooseName(prefix?: string, suffix?: string): string;
+  chooseName(prefix?: string): string;
   remove(name: string): void;
 }
 
@@ -56,8 +56,8 @@ export function openSnapshotStore(env: Variables, project: string, cluster = pro
         details: { snapshots },
       });
     },
-    chooseName(prefix = '', suffix = '') {
-      const name = `${prefix}${formatLocalTime(new Date()).replace(' ', '-').replaceAll(':', '')}${suffix}`;
+    chooseName(prefix = '') {
+      const name = `${prefix}${formatLocalTime(new Date()).replace(' ', '-').replaceAll(':', '')}`;
       for (let count = 1; ; count++) {
         const candidate = count === 1 ? name : `${name}-${count}`;
         if (!existsSync(pathOf(candidate))) return candidate;

@@ -16,10 +16,10 @@ export const buildTarEnvironment = (searchPath: string, keepsAttributes = true) 
 });
 const maxStderrLength = 4096;
 
-export const listPackArguments = (folder: string): string[] => ['--numeric-owner', '-C', folder, '-cf', '-', '.'];
+const listPackArguments = (folder: string): string[] => ['--numeric-owner', '-C', folder, '-cf', '-', '.'];
 
 /** Databases leave sockets in their folders, which tar mentions without failing. */
-export function findTarFailure(stderr: string): string | undefined {
+function findTarFailure(stderr: string): string | undefined {
   return stderr.split('\n').find((line) => !line.endsWith('socket ignored'));
 }
 

@@ -24,7 +24,7 @@ export interface ListOptions {
 }
 
 /** An agent's data, as an embedded agent, an upstream agent or the node's disk provides it. */
-export interface AgentData {
+interface AgentData {
   readonly node: NodePlan;
   /** A failure gives unknown listings instead of an error. */
   list(options?: ListOptions): Promise<AgentContent>;

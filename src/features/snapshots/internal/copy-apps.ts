@@ -1,4 +1,4 @@
-// Copies the volumes of apps into a snapshot's file, whether they come from agents, from disks or from the trash.
+// Copies the volumes of apps into a snapshot's file.
 
 import { DevclusterError, messageOf } from '#support/errors';
 import type { StepHandle } from '#support/steps/run-steps';
@@ -15,7 +15,7 @@ export interface AppToCopy extends Omit<SavedApp, 'instances'> {
 }
 
 /** Yields a volume as a tar archive. */
-export type VolumePacker = (volume: { app: string; node: string; id: string }) => AsyncIterable<Buffer>;
+type VolumePacker = (volume: { app: string; node: string; id: string }) => AsyncIterable<Buffer>;
 
 export function sumBytes(apps: readonly Pick<AppToCopy, 'holders'>[]): number {
   const volumes = apps.flatMap(({ holders }) => holders.flatMap((holder) => holder.volumes));
