@@ -9,7 +9,7 @@ export function adviseRecreation(up = adaptCommands('`devcluster up`')): string 
   return [
     adaptCommands('undo the change if you have made it, and run `devcluster up` and `devcluster snapshot save NAME`.'),
     adaptCommands(
-      "Then run `devcluster down --delete-data`, which also deletes what snapshots lack: the trash, secrets without a source, and a worktree's own host folders and Docker volumes.",
+      "Once the data is saved, run `devcluster down --delete-data`, which also deletes what the snapshot lacks: the trash, secrets without a source, a worktree's own host folders and Docker volumes, and whatever the save has warned of.",
     ),
     adaptCommands`Make the change, run ${up}, deploy any apps that are missing, and bring the data back with \`devcluster snapshot restore NAME\`.`,
   ].join(' ');

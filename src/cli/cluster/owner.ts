@@ -30,25 +30,34 @@ export async function checkClusterOwner(context: CommandContext, command: Comman
 /**
  * -c and `worktrees: shared` are the owner's word. `run` and the library select a temporary cluster on purpose, so it may
  * be used from any folder.
+ * @param options.takesOver is set by `up`, which may take the cluster of a clone that is gone
  * @throws DevclusterError conflict / OTHER_PROJECT
  */
 export async function assertOwnCluster(
   context: CommandContext,
   scope: Scope,
   record: ClusterRecord | undefined,
+  { takesOver = false } = {},
 ): Promise<void> {
   const { cluster, isClusterNamed, sharesWorktrees } = scope;
   if (isClusterNamed || (record && isTemporary(record))) return;
   const verdict = judgeOwner(scope, record ?? openHandover(context.env, cluster).read());
-  if (verdict.kind === 'own' && !verdict.isGone) warnInOtherCheckout(context, scope, verdict.folder);
-  if (verdict.kind !== 'other' && (verdict.kind !== 'sibling' || sharesWorktrees)) return;
+  if (verdict.kind === 'free') return;
+  const isAccepted = { own: true, moved: true, sibling: sharesWorktrees, left: takesOver, other: false };
+  if (isAccepted[verdict.kind]) return verdict.isGone ? undefined : warnInOtherCheckout(context, scope, verdict.folder);
   const owner = describeOwner(verdict);
   const message = context.env.DEVCLUSTER_NAME
     ? `DEVCLUSTER_NAME selects '${cluster}', which belongs to ${owner}`
     : `The cluster '${cluster}' belongs to ${owner}`;
-  const takeover = verdict.kind === 'sibling' && scope.checkout.worktree ? '' : ', and `up` takes its cluster over';
-  const hint = `${await adviseOwnCluster(context, scope)}.\nWith \`-c ${cluster}\`, the command changes that project's apps and data${takeover}.`;
+  const hint = await adviseOnRefusal(context, scope, verdict);
   throw new DevclusterError('conflict', 'OTHER_PROJECT', message, { hint, details: { cluster } });
+}
+
+async function adviseOnRefusal(context: CommandContext, scope: Scope, { kind }: OwnerVerdict): Promise<string> {
+  const byName = `With \`-c ${scope.cluster}\`, the command changes that project's apps and data`;
+  if (kind === 'left') return adaptCommands`Run \`devcluster up\` to take the cluster over, with its data.\n${byName}.`;
+  const takeover = kind === 'sibling' && scope.checkout.worktree ? '' : ', and `up` takes its cluster over';
+  return `${await adviseOwnCluster(context, scope)}.\n${byName}${takeover}.`;
 }
 
 /** A repository without a configuration file is only refused if git proves that the owner is another one. */
@@ -59,7 +68,7 @@ function warnInOtherCheckout({ progress }: CommandContext, scope: Scope, folder:
 }
 
 function describeOwner({ kind, folder, isGone }: Exclude<OwnerVerdict, { kind: 'free' }>): string {
-  return `the project ${isGone || kind === 'left' ? 'that was ' : ''}in ${folder}`;
+  return `the project ${isGone || kind === 'moved' ? 'that was ' : ''}in ${folder}`;
 }
 
 async function adviseOwnCluster(context: CommandContext, scope: Scope): Promise<string> {
@@ -98,8 +107,8 @@ export function claimCluster(
   const verdict = judgeOwner(scope, record ?? {});
   if (verdict.kind === 'sibling' && checkout.worktree) return undefined;
   // Each CI job has a new clone, which may be at the path of the last one.
-  const isNewClone = verdict.kind === 'left' && verdict.isGone && verdict.folder === projectFolder;
-  if ((verdict.kind === 'left' && !isNewClone) || verdict.kind === 'other')
+  const isNewClone = verdict.kind === 'moved' && verdict.isGone && verdict.folder === projectFolder;
+  if ((verdict.kind === 'moved' && !isNewClone) || verdict.kind === 'left' || verdict.kind === 'other')
     progress.note(`This folder takes over '${cluster}', with the apps and data of ${describeOwner(verdict)}.`);
   return identifyProject(scope);
 }
@@ -112,7 +121,7 @@ export async function claimVacantCluster(context: CommandContext, scope: Scope, 
   const { cluster, projectFolder, checkout, isClusterNamed } = scope;
   // Writing an earlier release's record would hide that its nodes need an `up`.
   const isVacant = (each: ClusterRecord) =>
-    !isTemporary(each) && !mayRunIncompatibleNode(each) && ['free', 'left'].includes(judgeOwner(scope, each).kind);
+    !isTemporary(each) && !mayRunIncompatibleNode(each) && ['free', 'moved'].includes(judgeOwner(scope, each).kind);
   if (isClusterNamed || !(projectFolder || checkout.isVersioned) || !isVacant(record)) return;
   const { records } = toClusterContext(context);
   const claim = async () => {

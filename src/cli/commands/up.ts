@@ -45,14 +45,14 @@ export async function startAndReport(command: Context<'up'>, stepOptions: StepOp
   const { scope } = loaded;
   const context = { ...command, scope };
   const record = await readRecordIfIntact(context, scope.cluster);
-  await assertOwnCluster(context, scope, record);
+  await assertOwnCluster(context, scope, record, { takesOver: true });
   const formerClusters = await findFormerClusters(context, record);
   const result = await bringUp(context, {
     ...toBringUpOptions(context, loaded),
     selection,
     firstAttempt,
     async claim(latest) {
-      await assertOwnCluster(context, scope, latest);
+      await assertOwnCluster(context, scope, latest, { takesOver: true });
       return claimCluster(context, scope, latest);
     },
   }).catch(async (error: unknown) => {

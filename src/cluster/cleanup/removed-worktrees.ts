@@ -24,5 +24,5 @@ export async function findRemovedWorktrees(records: RecordStore): Promise<Remove
 }
 
 export function describeRemovedWorktree({ name, folder }: RemovedWorktree): string {
-  return adaptCommands`${name}: its worktree ${folder} is gone; \`devcluster down -c ${name} --delete-data\` deletes the cluster with its data.`;
+  return adaptCommands`${name}: its worktree ${folder} is gone; \`devcluster down -c ${name}\` removes the cluster, and keeps any data unless you add --delete-data.`;
 }

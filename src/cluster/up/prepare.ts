@@ -13,6 +13,7 @@ import type { ClusterConfig } from '../../config/types.ts';
 import { type ClusterContext, connectToCluster } from '../context.ts';
 import { assertInCurrentDaemon } from '../daemon/mismatch.ts';
 import { assertNoOtherJob } from '../daemon/other-job.ts';
+import { mayHaveOwnMounts } from '../data/own-mounts.ts';
 import { loadDockerFeatures } from '../docker-features.ts';
 import { readRecordAfterRemoval } from '../down.ts';
 import { assertSeedIsSupported } from '../nodes/determinism.ts';
@@ -70,7 +71,7 @@ export async function prepareRun(context: ClusterContext, options: UpOptions): P
     registeredAgents,
     gate: previous?.gate ?? chooseGate({ ...base, config }, keptRecord),
     ...checkout,
-    hasOwnMounts: storedRecord ? storedRecord.hasOwnMounts : checkout.worktreeOf !== undefined || undefined,
+    hasOwnMounts: storedRecord ? storedRecord.hasOwnMounts : await decideOwnMounts(context, { ...base, ...checkout }),
     ...(claimant ?? pickOwnership(storedRecord ?? base)),
     overrides: { ...storedRecord?.overrides, ...loaded.overrides },
     isOpenedByVariable: loaded.isOpenedByVariable,
@@ -89,6 +90,12 @@ export async function prepareRun(context: ClusterContext, options: UpOptions): P
   const timings = { startedMs, pullSeconds: 0, stopSeconds: 0, imagesMs: startedMs };
   const existing = findExistingState(record);
   return { context, options, previous, record, daemonMismatch, existing, needs, timings };
+}
+
+/** A worktree's new cluster gets its own mounts. One whose record is lost goes on with those that it has left. */
+async function decideOwnMounts(context: ClusterContext, record: ClusterRecord): Promise<true | undefined> {
+  const { name, worktreeOf, hasData } = record;
+  return worktreeOf !== undefined || (hasData && (await mayHaveOwnMounts(context, name))) || undefined;
 }
 
 /** @throws DevclusterError if the Docker daemon may be production's, or has another job's cluster of this name */

@@ -115,7 +115,7 @@ function describeRemedy(id: string, saved: EntryDataInfo, current: EntryDataInfo
     ...(needsProgram ? [`Put version ${version} of ${rules.versionProgram ?? saved.entry} first on the PATH.`] : []),
     runtime === current.runtime
       ? adaptCommands`Run \`devcluster catalog remove ${name}\`, which moves its present data to the trash,`
-      : adaptCommands`Run \`devcluster snapshot save\` if you need the cluster's present data, and \`devcluster down --delete-data\`, which deletes it with the trash and the secrets that have no source. Then run \`devcluster up --runtime ${runtime}\``,
+      : adaptCommands`Run \`devcluster snapshot save\` if you need the cluster's present data, and \`devcluster down --delete-data\`, which deletes it with all that a snapshot lacks, such as the trash and secrets without a source. Then run \`devcluster up --runtime ${runtime}\``,
     adaptCommands`and \`devcluster catalog add ${addArguments}\`. Then restore again.`,
     ...(settings.length > 0 ? ['If devcluster.yml lists the entry, first set these options there too.'] : []),
   ].join(' ');

@@ -21,11 +21,12 @@ import { openHandover } from '../down/handover.ts';
  * - `free`: no project folder has claimed the cluster.
  * - `own`: it is this folder.
  * - `sibling`: it is this project in another worktree of the same clone, which may be the main checkout.
- * - `left`: it was this project, in a folder that is gone.
+ * - `moved`: it was this project in a folder that is gone, either in the same clone or at the same path.
+ * - `left`: it was this project in another clone, which is gone.
  * - `other`: it is any other folder.
  */
 export type OwnerVerdict =
-  { kind: 'free' } | { kind: 'own' | 'sibling' | 'left' | 'other'; folder: string; isGone: boolean };
+  { kind: 'free' } | { kind: 'own' | 'sibling' | 'moved' | 'left' | 'other'; folder: string; isGone: boolean };
 
 /** A cluster that doesn't exist still has an owner while secrets wait for its next `up`. A damaged record names none. */
 export async function readOwnership(env: Variables, cluster: string): Promise<Ownership> {
@@ -67,7 +68,7 @@ function judgePresentOwner(
   folder: string,
 ): Kind {
   if (projectFolder !== undefined && folder === location.projectFolder)
-    return worktree && isWorktreeReplaced(worktree) ? 'left' : 'own';
+    return worktree && isWorktreeReplaced(worktree) ? 'moved' : 'own';
   const [own, owner] = [locateRepository(findOwnFolder(location)), repository ?? locateRepository(folder)];
   if (own.id !== owner.id) return 'other';
   // The clone has claimed the cluster before it had a configuration file.
@@ -76,12 +77,12 @@ function judgePresentOwner(
 }
 
 /** The records of 0.14.0 and earlier have no repository, so nothing tells whose their cluster was. */
-function judgeGoneOwner(location: Location, { projectFolder, repository }: Ownership): Kind {
+function judgeGoneOwner(location: Location, { projectFolder, repository }: Ownership, folder: string): Kind {
   if (!repository) return 'left';
   const own = readRepository(findOwnFolder(location));
-  return isSameRepository(own, repository) && (projectFolder === undefined || own.path === repository.path)
-    ? 'left'
-    : 'other';
+  if (!isSameRepository(own, repository) || (projectFolder !== undefined && own.path !== repository.path))
+    return 'other';
+  return own.id === repository.id || folder === location.projectFolder ? 'moved' : 'left';
 }
 
 /** A command without a configuration file may be meant for any cluster, unless git shows two repositories. */

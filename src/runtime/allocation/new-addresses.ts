@@ -172,6 +172,8 @@ export async function takeFreeBlock(
       });
   }
   throw new DevclusterError('conflict', 'NO_PORTS_LEFT', `There is no free block of ports left at ${address}`, {
-    hint: adaptCommands("'devcluster list' shows the other clusters; 'devcluster down -c NAME' removes one."),
+    hint: adaptCommands(
+      "'devcluster list' shows the other clusters; 'devcluster down -c NAME' frees the ports of one that has no data.",
+    ),
   });
 }

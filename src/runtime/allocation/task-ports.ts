@@ -86,7 +86,7 @@ export function findLocalPorts(
       `There are no ${count} consecutive ports left for the tasks of ${node}`,
       {
         hint: adaptCommands(
-          "Give nodes fewer task ports, or remove another cluster of 'devcluster list' with 'devcluster down -c NAME'.",
+          "Give nodes fewer task ports, or remove another cluster of 'devcluster list' with 'devcluster down -c NAME'. One whose data is kept also keeps its ports.",
         ),
       },
     );
@@ -159,7 +159,7 @@ export function assertLocalPortsUnclaimed(node: string, kept: LocalPorts, taken:
     `Task ports ${taskPorts.begin}-${taskPorts.end} of ${node} now belong to the cluster '${basename(rival.cluster ?? '')}'`,
     {
       hint: adaptCommands(
-        "Only one of the two clusters can have them. 'devcluster down -c NAME' removes the one that you can spare.",
+        "Only one of the two clusters can have them. 'devcluster down -c NAME' frees those of the one that you can spare, unless it has data to keep.",
       ),
     },
   );

@@ -120,8 +120,8 @@ async function queryCluster(
 }
 
 /**
- * A temporary cluster has a generated name. It counts as one of a project's clusters if its configuration file asks to keep
- * those apart.
+ * A temporary cluster has a generated name. It counts as one of a project's clusters, unless its configuration file has
+ * `worktrees: shared`.
  */
 async function findProjectName(
   { cwd }: OperationContext,
@@ -129,6 +129,6 @@ async function findProjectName(
 ): Promise<string> {
   if (!owner || !configFile || isOpenPipe(configFile)) return worktreeOf ?? name;
   const loaded = await loadConfig({ cwd, env: {}, file: configFile }).catch(fallBackTo(undefined));
-  if (loaded?.config.worktrees !== 'separate') return name;
+  if (!loaded || loaded.config.worktrees === 'shared') return name;
   return loaded.scope.worktreeCluster?.worktreeOf ?? loaded.config.name;
 }

@@ -66,6 +66,8 @@ it('accepts another repository that names the cluster with -c', async () => {
   expect(await findRefusal('blog', 'restart-app /web -c test')).toBeUndefined();
 });
 
+/** The cluster has another runtime, so this starts nothing. */
+const tryUp = 'up --runtime docker';
 const clone = 'rm -rf blog && git clone -q shop blog && git -C blog remote remove origin';
 const setOrigins = (own: string, other: string) =>
   `git -C shop remote add origin ${own} && git -C blog remote add origin ${other}`;
@@ -98,7 +100,7 @@ describe("once the owner's folder is gone", () => {
     ['a remote of another name', `${setOrigins('x:a/b', 'x:a/b')} && git -C blog remote rename origin up`, false],
   ])('decides on %s', async (_, before, isRefused) => {
     const { findRefusal } = await createRepositories('rm -rf shop', before);
-    expect((await findRefusal('blog')) !== undefined).toBe(isRefused);
+    expect((await findRefusal('blog', tryUp)) !== undefined).toBe(isRefused);
   });
 
   it('refuses another project of the same repository', async () => {
@@ -107,20 +109,27 @@ describe("once the owner's folder is gone", () => {
     expect(await findRefusal('moved/api', 'up')).toContain(`the project that was in ${at('shop')}`);
   });
 
-  it('gives the cluster to the first clone that deploys, and says so', async () => {
-    const { at, env, findRefusal } = await createRepositories(
-      'git clone -q shop a && git clone -q shop b && rm -rf shop',
-    );
-    expect((await runCommand({ env, cwd: at('a') }, ['deploy'])).stderr).toContain(
+  it('lets another clone do nothing but take the cluster over with `up`, which says so', async () => {
+    const { at, env, findRefusal } = await createRepositories('git clone -q shop copy && mv shop moved');
+    for (const line of ['down --delete-data', 'deploy'])
+      expect(await findRefusal('copy', line)).toContain('Run `devcluster up` to take the cluster over');
+    expect((await runCommand({ env, cwd: at('copy') }, tryUp.split(' '))).stderr).toContain(
       `This folder takes over 'test', with the apps and data of the project that was in ${at('shop')}.\n`,
     );
-    expect(await findRefusal('b')).toContain(`the project in ${at('a')}`);
+  });
+
+  it.each([
+    ['the moved folder', 'mv shop moved', 'moved'],
+    ['a new clone at the same path', 'mv shop moved && git clone -q moved shop', 'shop'],
+  ])('accepts any command in %s', async (_, script, folder) => {
+    const { findRefusal } = await createRepositories(script);
+    expect(await findRefusal(folder)).toBeUndefined();
   });
 
   it('accepts any project if 0.14.0 has only recorded that folder', async () => {
     const { setUpFrom, findRefusal } = await createRepositories('rm -rf shop');
     setUpFrom('shop');
-    expect(await findRefusal('blog')).toBeUndefined();
+    expect(await findRefusal('blog', tryUp)).toBeUndefined();
   });
 });
 
@@ -186,8 +195,8 @@ describe('a free cluster', () => {
   ])('then stays with that repository if it %s', async (_, script, own, other) => {
     const { at, findRefusal } = await deployFromShop();
     execSync(script, { cwd: at('.') });
-    expect(await findRefusal(own)).toBeUndefined();
-    expect(await findRefusal(other)).toContain(`the project that was in ${at('shop')}`);
+    expect(await findRefusal(own, tryUp)).toBeUndefined();
+    expect(await findRefusal(other, tryUp)).toContain(`the project that was in ${at('shop')}`);
   });
 
   it.each([

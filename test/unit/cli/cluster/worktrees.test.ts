@@ -297,7 +297,7 @@ describe.skipIf(noGit)("a worktree's cluster", () => {
     runGit(at('.').cwd, 'worktree', 'move', 'in/x', '../moved');
     await rm(at('../fix').cwd, { recursive: true });
     expect((await runCommand(at('.'), ['prune', '--yes'])).stdout).toBe(
-      `Nothing was removed.\ntest-fix: its worktree ${at('../fix').cwd} is gone; \`devcluster down -c test-fix --delete-data\` deletes the cluster with its data.\n`,
+      `Nothing was removed.\ntest-fix: its worktree ${at('../fix').cwd} is gone; \`devcluster down -c test-fix\` removes the cluster, and keeps any data unless you add --delete-data.\n`,
     );
     expect(await records.names()).toEqual(['test', 'test-fix', 'test-x']);
   });

@@ -217,9 +217,9 @@ describe('the other cluster', () => {
     const { context, destination, prepare } = await setUp({}, { record: { owner: createProcessOwner() } });
     const file = join(context.cwd, 'devcluster.yml');
     destination.cluster.record.configFile = file;
-    await writeFile(file, 'name: shop\nworktrees: separate\n');
-    expect(await prepare({ env })).toMatchObject(refusal);
     await writeFile(file, 'name: shop\n');
+    expect(await prepare({ env })).toMatchObject(refusal);
+    await writeFile(file, 'name: shop\nworktrees: shared\n');
     expect(await prepare({ env })).toBeUndefined();
   });
 
