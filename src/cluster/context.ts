@@ -73,7 +73,7 @@ export interface OpenOptions {
 }
 
 /**
- * Reads an existing cluster's record, and loads its runtime. A cluster in the phase `kept`, of which `down --keep-data`
+ * Reads an existing cluster's record, and loads its runtime. A cluster in the phase `kept`, of which `down`
  * has left only the data, counts as missing.
  * @throws DevclusterError notFound; conflict if a node is incompatible
  */
@@ -120,7 +120,7 @@ async function noSuchClusterError(context: ClusterContext, name: string, isKept:
       : adaptCommands('Create it with `devcluster up`.');
   const message = isKept ? `The cluster '${name}' is down` : `There is no cluster '${name}'`;
   return new DevclusterError('notFound', 'NO_SUCH_CLUSTER', message, {
-    hint: isKept ? adaptCommands`Its data is kept: \`devcluster up -c ${name}\` starts it with that.` : hint,
+    hint: isKept ? adaptCommands('Its data is kept: `devcluster up` starts it with that.') : hint,
     details: { cluster: name, clusters },
   });
 }

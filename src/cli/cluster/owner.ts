@@ -81,6 +81,7 @@ async function adviseOwnCluster(context: CommandContext, scope: Scope): Promise<
     : `To give this project its own cluster, ${step}, or export DEVCLUSTER_NAME=${name}`;
 }
 
+/** Proposes a name that is free, or whose cluster this folder has already. */
 async function proposeName(context: CommandContext, selected: string, folder: string): Promise<string> {
   const { toClusterName } = await import('../../features/init/init-file.ts');
   const taken = [selected, ...(await toClusterContext(context).records.names())];
@@ -88,7 +89,9 @@ async function proposeName(context: CommandContext, selected: string, folder: st
   for (let number = 1; ; number++) {
     const suffix = number > 1 ? `-${number}` : '';
     const name = base.slice(0, maxClusterNameLength - suffix.length) + suffix;
-    if (!taken.includes(name) && !openHandover(context.env, name).exists()) return name;
+    const isFree = !taken.includes(name) && !openHandover(context.env, name).exists();
+    if (isFree || (name !== selected && findOwnerFolder(await readOwnership(context.env, name)) === folder))
+      return name;
   }
 }
 
@@ -100,11 +103,11 @@ async function proposeName(context: CommandContext, selected: string, folder: st
 export function claimCluster(
   { progress }: Pick<CommandContext, 'progress'>,
   scope: Scope,
-  record: ClusterRecord | undefined,
+  stored: Ownership & Pick<ClusterRecord, 'worktreeOf'>,
 ): Ownership | undefined {
   const { cluster, projectFolder, checkout, worktreeCluster } = scope;
-  if (projectFolder === undefined || (record?.worktreeOf && worktreeCluster?.name !== cluster)) return undefined;
-  const verdict = judgeOwner(scope, record ?? {});
+  if (projectFolder === undefined || (stored.worktreeOf && worktreeCluster?.name !== cluster)) return undefined;
+  const verdict = judgeOwner(scope, stored);
   if (verdict.kind === 'sibling' && checkout.worktree) return undefined;
   // Each CI job has a new clone, which may be at the path of the last one.
   const isNewClone = verdict.kind === 'moved' && verdict.isGone && verdict.folder === projectFolder;

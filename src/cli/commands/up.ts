@@ -7,6 +7,7 @@ import type { UpResult } from '../../cluster/up.ts';
 import type { LoadedConfig, ScopedConfig } from '../../config/load.ts';
 import { createDiagnoser, readDiagnoses } from '../../features/app-state/observe.ts';
 import type { Diagnosis } from '../../features/diagnosis/diagnose.ts';
+import { readOwnership } from '../../features/project/owner.ts';
 import { type BringUpOptions, type BringUpResult, bringUp } from '../../features/project/up.ts';
 import { createClusterDestination } from '../../features/targets/destination.ts';
 import { configSources } from '../cluster/configuration.ts';
@@ -53,7 +54,7 @@ export async function startAndReport(command: Context<'up'>, stepOptions: StepOp
     firstAttempt,
     async claim(latest) {
       await assertOwnCluster(context, scope, latest, { takesOver: true });
-      return claimCluster(context, scope, latest);
+      return claimCluster(context, scope, latest ?? (await readOwnership(context.env, scope.cluster)));
     },
   }).catch(async (error: unknown) => {
     await warnOfFormerClusters(context, formerClusters, error);

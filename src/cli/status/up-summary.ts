@@ -82,12 +82,13 @@ function listFailingApps(diagnoses: readonly Diagnosis[]): string[] {
   return diagnoses.filter(({ kind }) => kind === 'ended' || kind === 'unhealthy').map(({ app }) => app);
 }
 
-function describeOutcome({ outcome, seconds, preparedIds }: BringUpResult, hasChangedApps: boolean): string {
+function describeOutcome({ outcome, existing, seconds, preparedIds }: BringUpResult, hasChangedApps: boolean): string {
   const jobs = `\`prepare\` of ${preparedIds.join(', ')} has run`;
   const withJobs = hasChangedApps ? `apps were changed, and ${jobs}` : jobs;
   const withoutJobs = hasChangedApps ? 'only apps were changed' : 'nothing had to be changed';
   if (outcome === 'unchanged')
     return `is ready; ${preparedIds.length > 0 ? withJobs : withoutJobs} (${seconds.toFixed(2)} s)`;
+  if (existing === 'data') return `is ready in ${seconds.toFixed(2)} s, with its kept data`;
   return `is ready${outcome === 'created' ? '' : ` (${outcome})`} in ${seconds.toFixed(2)} s`;
 }
 
@@ -103,21 +104,21 @@ function describeEngine({ name, runtime, nodes }: ClusterPlan): string {
   return adaptCommands`${subject} ${where}; the embedded servers can run in a second cluster: \`devcluster -c ${name}-embedded up --engine embedded\``;
 }
 
-function suggestCommands({ record, outcome }: UpResult, deployedApp: string | undefined): string[] {
+function suggestCommands({ record, outcome, existing }: UpResult, deployedApp: string | undefined): string[] {
   const clusterComponents = componentsIn(record.plan);
   const canRunApps = appComponents.every((component) => clusterComponents.includes(component));
   return [
     ...(clusterComponents.includes('console') ? [adaptCommands('  devcluster open')] : []),
     ...(canRunApps
-      ? [suggestAppCommand(outcome, deployedApp)]
+      ? [suggestAppCommand(outcome === 'created' && existing !== 'data', deployedApp)]
       : [adaptCommands('  devcluster status'), adaptCommands('  devcluster logs -f')]),
     adaptCommands`  eval "$(devcluster env)"`,
     adaptCommands('  devcluster down  # keeps its data'),
   ];
 }
 
-function suggestAppCommand(outcome: UpResult['outcome'], deployedApp: string | undefined): string {
+function suggestAppCommand(isNew: boolean, deployedApp: string | undefined): string {
   if (deployedApp !== undefined) return adaptCommands`  devcluster logs ${deployedApp}`;
   // An existing cluster may have the samples already, so they are only suggested for a new one.
-  return outcome === 'created' ? adaptCommands('  devcluster samples deploy') : adaptCommands('  devcluster apps');
+  return isNew ? adaptCommands('  devcluster samples deploy') : adaptCommands('  devcluster apps');
 }

@@ -218,7 +218,7 @@ function recordDamagedError(name: string, file: string, why: string): Devcluster
     'RECORD_DAMAGED',
     `The record of '${name}' can't be read: ${why} (${file})`,
     {
-      hint: adaptCommands`Restore that file from a backup if there is one. \`devcluster down -c ${name} --delete-data\` removes the cluster with all of its data.`,
+      hint: adaptCommands`Restore that file from a backup, or run \`devcluster down\` and \`devcluster up\` in its project, which keep its data. \`devcluster down -c ${name} --delete-data\` removes the cluster with all of its data.`,
     },
   );
 }

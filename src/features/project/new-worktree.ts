@@ -30,7 +30,7 @@ export async function setUpWorktreeCluster(
 function adviseCopy(folder: string, snapshot: string): string {
   return [
     `To bring the data of ${folder} along:`,
-    adaptCommands`  devcluster snapshot save ${snapshot}      # in that folder`,
+    adaptCommands`  devcluster snapshot save ${snapshot}      # there, after its \`up\``,
     adaptCommands`  devcluster snapshot restore ${snapshot}   # here`,
     'A snapshot has the persistent volumes, but no host folders or Docker volumes.',
   ].join('\n');

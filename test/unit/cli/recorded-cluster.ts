@@ -45,7 +45,7 @@ export async function recordCluster({ cwd, env }: Project, url: string, edit?: (
   const { blocked, ...network } = loaded.config.network;
   const withoutBlocked = { ...loaded, config: { ...loaded.config, network } };
   const claim = async (stored: ClusterRecord | undefined) =>
-    claimCluster({ progress: noProgress }, loaded.scope, stored);
+    claimCluster({ progress: noProgress }, loaded.scope, stored ?? {});
   const { record: created } = await up(context, { loaded: withoutBlocked, keepFailed: false, wait: false, claim });
   if (blocked) {
     created.config.network = { ...created.config.network, blocked };
