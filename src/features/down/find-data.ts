@@ -3,6 +3,7 @@
 import { messageOf } from '#support/errors';
 import { type ClusterContext, connectToCluster } from '../../cluster/context.ts';
 import { findDaemonMismatch } from '../../cluster/daemon/mismatch.ts';
+import type { StoredVolume } from '../../cluster/data/agents/types.ts';
 import { readDataToDelete } from '../../cluster/data/inventory.ts';
 import { mayHaveOwnMounts } from '../../cluster/data/own-mounts.ts';
 import {
@@ -14,7 +15,7 @@ import {
 } from '../../cluster/data/stored-data.ts';
 import { mayHaveUnrecordedData } from '../../cluster/data/unrecorded-data.ts';
 import { isSavedForRemoval } from '../../cluster/down.ts';
-import { type ClusterRecord, isPlanned } from '../../cluster/state/record.ts';
+import { type ClusterRecord, isPlanned, type PlannedRecord } from '../../cluster/state/record.ts';
 import { openSecretStore } from '../secrets/cluster-secrets.ts';
 import { listUnsourcedSecrets, type SecretSources } from '../secrets/configured.ts';
 
@@ -62,9 +63,14 @@ async function findNodeData(
   const { records, signal } = context;
   const data = await readDataToDelete(await connectToCluster(context, record), { paths: records.paths, signal });
   if (data.nodes.some(({ volumes, trash }) => !volumes.isKnown || !trash.isKnown)) return ['unknown'];
-  const countsAsData = record.phase === 'stopped' || record.phase === 'kept' ? mayHaveFiles : mayGetFiles;
-  const hasVolumes = mayHaveVolumes(data.nodes, countsAsData) || hasDataOutsideNodes(data);
+  const hasVolumes = mayHaveVolumes(data.nodes, (volume) => countsAsData(record, volume)) || hasDataOutsideNodes(data);
   return [...(hasVolumes ? (['volumes'] as const) : []), ...(mayHaveTrash(data.nodes) ? (['trash'] as const) : [])];
+}
+
+/** If binds miss the volumes, an app with an image has its files where they can't be read. */
+function countsAsData({ phase, allocation }: PlannedRecord, volume: StoredVolume): boolean {
+  if (allocation.bindsMissVolumes) return true;
+  return phase === 'stopped' || phase === 'kept' ? mayHaveFiles(volume) : mayGetFiles(volume);
 }
 
 async function findUnsourcedSecrets(
