@@ -29,13 +29,13 @@ function makeUnreadable(path: string): void {
 }
 
 describe.each(['down', 'down --all'])('`%s` with a damaged record and without Docker', (command) => {
-  it.each([true, false])('claims a deletion only for local nodes (local: %s)', async (isLocal) => {
+  it.each([true, false])('claims a complete removal only for local nodes (local: %s)', async (isLocal) => {
     const { project, paths, workDirOf } = await setUp();
     if (isLocal) mkdirSync(workDirOf('node-1'), { recursive: true });
     writeFileSync(join(paths.folder, 'cluster.json'), '{');
     const { code, stdout, stderr } = await runCommand(project, command.split(' '));
     expect([code, existsSync(paths.folder)]).toEqual([0, false]);
-    expect(stdout).toContain(isLocal ? 'Its data is deleted' : 'except for anything that Docker has');
+    expect(stdout).toContain(isLocal ? "The cluster 'test' is removed." : 'except for anything that Docker has');
     expect(stderr.includes('devcluster down -c test')).toBe(!isLocal);
   });
 });

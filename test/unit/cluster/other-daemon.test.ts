@@ -216,6 +216,6 @@ it("doesn't take a stopped daemon behind a link for another one", async () => {
 
 it("doesn't take the current daemon's volumes for those that a killed `down` has saved in another", async () => {
   const { run, file } = await switchDaemons('gone', dataIn('b'), { phase: 'kept', isSavedForRemoval: true });
-  // These daemons serve no files, so the save that `down` attempts fails.
-  expect([(await run('down')).stderr, existsSync(file)]).toEqual([expect.stringContaining("can't be saved"), true]);
+  const { stdout } = await run('down');
+  expect([stdout, existsSync(file)]).toEqual([expect.stringContaining('Its data is kept for the next `up`.'), true]);
 });

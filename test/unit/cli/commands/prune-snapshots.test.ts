@@ -1,19 +1,17 @@
-// What `prune` does with the snapshots that `down` has left.
+// What `prune` does with the snapshots that the `down` of earlier releases has left.
 import { copyFileSync, mkdirSync } from 'node:fs';
-import { beforeEach, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { exitCodes } from '#support/errors';
-import { stubFreeSpace } from '../../cluster/data/cluster-on-disk.ts';
 import { startInFakeTerminal } from '../fake-terminal.ts';
-import { fillAndRemove, setUp } from './down-setup.ts';
-
-beforeEach(() => stubFreeSpace(100));
+import { addSnapshotOfDown, setUp } from './down-setup.ts';
 
 const question = 'Which ones should be deleted?';
 
 /** Leaves two snapshots of `down`, and the user's copy `mine`. */
 async function setUpSnapshots() {
   const setup = await setUp();
-  const [{ name: older }, { name: newer }] = [await fillAndRemove(setup), await fillAndRemove(setup)];
+  await setup.run('down');
+  const [older, newer] = [await addSnapshotOfDown(setup, '01'), await addSnapshotOfDown(setup, '02')];
   copyFileSync(setup.store.pathOf(older), setup.store.pathOf('mine'));
   return { ...setup, older, newer, all: setup.store.listNames() };
 }

@@ -1,15 +1,12 @@
 // A recorded cluster whose nodes don't run, with an agent's folder that a test fills.
 
-import fs, { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { syncBuiltinESMExports } from 'node:module';
+import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { onTestFinished, vi } from 'vitest';
 import type { TrashEntry } from '#protocols/devcluster/trash';
 import { defaultAgentFolder } from '#protocols/mesos/agent-folder';
 import { dataFolder, writeEntry } from '#protocols/mesos/trash-folder';
 import type { Resource } from '#protocols/mesos/types';
 import type { PlannedRecord } from '../../../../src/cluster/state/record.ts';
-import type { SnapshotStore } from '../../../../src/features/snapshots/store.ts';
 import { statePaths } from '../../../../src/runtime/paths.ts';
 import { servicesOf } from '../../../../src/topology/services.ts';
 import { createProject } from '../../cli/recorded-cluster.ts';
@@ -80,23 +77,4 @@ export function useUpstreamAgents({ plan }: PlannedRecord): void {
   for (const service of plan.nodes.flatMap(servicesOf))
     if (service.component === 'mesos-agent') service.engine = 'mesos';
   for (const { units } of plan.nodes) Object.assign(units[0]!, { sidecar: {} });
-}
-
-/** Until the test ends, every disk has this much free space. */
-export function stubFreeSpace(gigabytes: number): void {
-  const spy = vi.spyOn(fs, 'statfsSync').mockReturnValue({ bavail: gigabytes, bsize: 2 ** 30 } as never);
-  syncBuiltinESMExports();
-  onTestFinished(() => {
-    spy.mockRestore();
-    syncBuiltinESMExports();
-  });
-}
-
-/** Lists the apps whose rows are in a store's snapshots. */
-export function listSavedRows(store: SnapshotStore): string[] {
-  const text = store
-    .listNames()
-    .map((name) => readFileSync(store.pathOf(name), 'latin1'))
-    .join();
-  return text.match(/(?<=rows of )[/\w]+/g) ?? [];
 }

@@ -5,7 +5,13 @@ import { volumesPath } from '#protocols/devcluster/volumes';
 import { findVolumeOwner } from '#protocols/marathon/persistence-id';
 import { readClusterData } from '../../../../src/cluster/data/inventory.ts';
 import { createListing, listFound } from '../../../../src/cluster/data/listing.ts';
-import { mayHaveData } from '../../../../src/cluster/data/stored-data.ts';
+import {
+  type ClusterData,
+  hasDataOutsideNodes,
+  mayGetFiles,
+  mayHaveTrash,
+  mayHaveVolumes,
+} from '../../../../src/cluster/data/stored-data.ts';
 import { describeMovedAgentFolder } from '../../../../src/cluster/up/moved-agent-folder.ts';
 import { upgradeClusterRecord } from '../../../../src/compatibility/cluster-record.ts';
 import { makePlan } from '../../../../src/topology/plan.ts';
@@ -16,6 +22,9 @@ import { createAgentFolder, createClusterOnDisk, useUpstreamAgents, writeFile } 
 type Setup = Awaited<ReturnType<typeof createClusterOnDisk>>;
 
 const read = ({ cluster, paths, context }: Setup) => readClusterData(cluster, { paths, signal: context.signal });
+
+const mayHaveData = (data: ClusterData) =>
+  mayHaveVolumes(data.nodes, mayGetFiles) || mayHaveTrash(data.nodes) || hasDataOutsideNodes(data);
 
 async function listVolumeOwners(setup: Setup): Promise<string> {
   const volumes = (await read(setup)).nodes.flatMap((node) => listFound(node.volumes));

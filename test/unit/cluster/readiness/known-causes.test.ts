@@ -45,7 +45,7 @@ describe("the known causes of an upstream program's failure", () => {
     setCommandAdapter(createCommandLineAdapter('npx devcluster', ['down'], 'shop'));
     onTestFinished(() => setCommandAdapter(joinTemplate));
     const cause = findKnownCause('mesos-agent', ['Incompatible agent info detected']);
-    expect(cause?.hint).toContain('`npx devcluster -c shop down`');
+    expect(cause?.hint).toContain('`npx devcluster -c shop down --delete-data`');
   });
 
   it('only apply to the program that shows them', () => {

@@ -44,7 +44,7 @@ function expectCommandsToApply(remedy: string, before: RawConfig, after: RawConf
     config: applyDefaults(before, 'test'),
   });
   const config = applyDefaults(after, 'test');
-  if (remedy.includes('`devcluster down`')) {
+  if (remedy.includes('`devcluster down --delete-data`')) {
     expect(remedy).toContain('snapshot restore');
     return;
   }

@@ -1,6 +1,5 @@
 // Every implementation of `AgentData` gives the same answers about the same folder.
 import { spawnSync } from 'node:child_process';
-import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { Agent } from 'node:http';
@@ -38,7 +37,7 @@ async function setUp({ isUpstream, isStopped }: { isUpstream: boolean; isStopped
     for (const name of ['volumes', 'trash']) writeFile(join(folder.path, name), 'no folder');
     store.readVolumes = () => Promise.reject(new HttpError(503, 'The agent is unreachable'));
   };
-  return { folder, damage, data: isStopped ? agent.openDisk() : agent };
+  return { folder, damage, agent, data: isStopped ? agent.openDisk() : agent };
 }
 
 describe.each([
@@ -52,26 +51,18 @@ describe.each([
     expect(await data.list()).toEqual({ volumes: createListing([]), trash: createListing([]) });
   });
 
-  it('lists volumes with their sizes, and the trash', async () => {
+  it('lists the volumes and the trash', async () => {
     const { data, folder } = await setUp(kind);
-    writeFile(join(folder.addVolume('/db'), 'table'), randomBytes(100_000).toString('hex'));
+    folder.addVolume('/db');
     folder.addVolume('/new', { isEmpty: true });
     folder.addRemoval('/old');
-    expect(await data.list({ measures: true })).toMatchObject({
+    expect(await data.list()).toMatchObject({
       volumes: createListing([
-        { id: volumeOf('/db'), isOnRootDisk: true, isEmpty: false, bytes: expect.toSatisfy((bytes) => bytes > 0) },
+        { id: volumeOf('/db'), isOnRootDisk: true, isEmpty: false },
         { id: volumeOf('/new'), isEmpty: true },
       ]),
       trash: createListing([{ volume: volumeOf('/old'), bytes: 10 }]),
     });
-  });
-
-  it('packs a volume, and fails for one that it lacks', async () => {
-    const { data, folder } = await setUp(kind);
-    folder.addVolume('/db');
-    const input = Buffer.concat(await Array.fromAsync(data.packVolume(volumeOf('/db')), (chunk) => Buffer.from(chunk)));
-    expect(spawnSync('tar', ['-xOf', '-', './rows'], { input, encoding: 'utf8' }).stdout).toBe('rows of /db');
-    await expect(buffer(data.packVolume(volumeOf('/other')))).rejects.toThrow(volumeOf('/other'));
   });
 
   it("says why it can't tell, instead of listing nothing", async () => {
@@ -81,3 +72,16 @@ describe.each([
     expect(await data.list()).toMatchObject({ volumes: unknown, trash: unknown });
   });
 });
+
+it.each([false, true])(
+  'an agent packs a volume, and fails for one that it lacks (upstream: %s)',
+  async (isUpstream) => {
+    const { agent, folder } = await setUp({ isUpstream, isStopped: false });
+    folder.addVolume('/db');
+    const input = Buffer.concat(
+      await Array.fromAsync(agent.packVolume(volumeOf('/db')), (chunk) => Buffer.from(chunk)),
+    );
+    expect(spawnSync('tar', ['-xOf', '-', './rows'], { input, encoding: 'utf8' }).stdout).toBe('rows of /db');
+    await expect(buffer(agent.packVolume(volumeOf('/other')))).rejects.toThrow(volumeOf('/other'));
+  },
+);
