@@ -87,6 +87,22 @@ export async function check(devcluster) {
   );
 }
 
+/**
+ * Removes a filled cluster with the `down` of 0.15.0, which saves a snapshot and the secrets, and brings both back.
+ * @throws the first thing that isn't as it was
+ */
+export async function checkSnapshotOfDown(old, current) {
+  await old(['exec', database.id, '--', 'sh', '-c', 'echo precious > data/orders']);
+  const { snapshot } = await old(['down']);
+  await current(['up']);
+  const { MARATHON_URL: marathon } = await current(['env']);
+  await change(marathon, 'PUT', '/v2/apps//shop/web', webApp('1'));
+  await change(marathon, 'POST', '/v2/apps', database);
+  await current(['snapshot', 'restore', snapshot]);
+  expect('the volume', await current(['exec', database.id, '--', 'cat', 'data/orders']), 'precious\n');
+  expect('the secret', await current(['exec', '/shop/web', '--', 'cat', 'seen']), 's3cret\n');
+}
+
 function expect(what, found, wanted) {
   if (JSON.stringify(found) !== JSON.stringify(wanted))
     throw new Error(`${what}: ${JSON.stringify(found)} instead of ${JSON.stringify(wanted)}`);

@@ -13,6 +13,7 @@ import { shapesOfOutputs } from './outputs.mjs';
 
 const clone = resolve(process.argv[2] ?? '.');
 const commit = execFileSync('git', ['-C', clone, 'rev-parse', '--short=7', 'HEAD'], { encoding: 'utf8' }).trim();
+const currentBin = fileURLToPath(new URL('../../bin/devcluster.js', import.meta.url));
 const target = fileURLToPath(new URL('../fixtures/interface', import.meta.url));
 
 writeFileSync(join(target, 'declarations.d.ts'), declarationsOf(clone, commit));
@@ -53,7 +54,8 @@ async function recordOutputs() {
   try {
     return Object.entries(await shapesOfOutputs({ folder, run }));
   } finally {
-    await run(['down', '--delete-data']);
+    // Releases up to 0.15.0 lack --delete-data, so this version removes the cluster.
+    execFileSync(process.execPath, [currentBin, 'down', '--delete-data'], { cwd: folder, env });
     rmSync(folder, { recursive: true, force: true });
   }
 }

@@ -2,14 +2,15 @@
 //
 // Builds each commit in CHANGELOG.md from this repository's history, makes clusters with it (as processes, and in
 // Docker where an engine answers; running, stopped, and removed with their data kept) and checks after `up` of this
-// version that everything is there. From 0.14.0 on, it also follows the catalog's databases into new clusters.
+// version that everything is there. From 0.14.0 on, it also follows the catalog's databases into new clusters. For
+// 0.15.0, it restores the snapshot that a plain `down` has saved.
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { isolateSettings } from '../support/isolate-settings.mjs';
 import { checkDatabases, hasDatabases } from './catalog.mjs';
-import { check, fill, tasksOf } from './contents.mjs';
+import { check, checkSnapshotOfDown, fill, tasksOf } from './contents.mjs';
 import { exitOnSignals, runInterruptibly } from './interruption.mjs';
 import { hasEngine } from './programs.mjs';
 import { buildCommit, listReleases, root } from './releases.mjs';
@@ -45,6 +46,9 @@ async function checkRelease(commit) {
   for (const runtime of runtimes)
     for (const [state, meeting] of Object.entries(meetings))
       await report(`${commit} ${runtime}, ${state}`, () => open(clone, runtime, meeting, commit));
+  if (commit === '39961f8')
+    for (const runtime of runtimes)
+      await report(`${commit} ${runtime}, removed with a snapshot`, () => openRemoved(clone, runtime));
   if (released.indexOf(commit) < released.indexOf('04177ef')) return;
   for (const runtime of runtimes) {
     const title = `${commit} ${runtime}, the catalog's databases`;
@@ -87,6 +91,18 @@ async function open(clone, runtime, { left, opened, variables }, commit) {
   }
 }
 
+async function openRemoved(clone, runtime) {
+  const home = mkdtempSync(join(work, 'home-'));
+  const [old, current] = [programIn(clone, home), programIn(root, home, { DEVCLUSTER_RUNTIME: runtime })];
+  try {
+    await old(['up', '--runtime', runtime, '--engine', 'embedded']);
+    await fill(old);
+    await checkSnapshotOfDown(old, current);
+  } finally {
+    await current(['down', '--delete-data']);
+  }
+}
+
 /** @returns runs commands of the devcluster in a folder, on a cluster in the given home */
 function programIn(folder, home, variables = {}) {
   const env = { PATH: process.env.PATH, HOME: home, XDG_STATE_HOME: join(home, 'state'), ...variables };
@@ -97,7 +113,9 @@ function programIn(folder, home, variables = {}) {
         '-c',
         // Docker's names are shared with other runs of this script.
         `released-${process.pid}`,
-        ...(args[0] === 'exec' ? [] : ['--json', '--yes']),
+        ...(args[0] === 'exec' ? [] : ['--json']),
+        // Up to 0.15.0, --yes makes a plain `down` delete the data.
+        ...(args[0] === 'exec' || args.join() === 'down' ? [] : ['--yes']),
         ...args,
       ];
       const child = execFile(process.execPath, all, { cwd: home, env, timeout: 300_000 }, (error, stdout, stderr) => {
