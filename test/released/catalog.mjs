@@ -12,6 +12,7 @@ const printedUrls = {
   postgres: 'postgres://postgres:devcluster@postgres.catalog.marathon.mesos:PORT/app',
   redis: 'redis://default:devcluster@redis.catalog.marathon.mesos:PORT',
 };
+const toPlaceholder = (entry) => `{{catalog.${entry}.url}}`;
 
 /** For Docker, this makes the stand-ins for the published images. */
 export async function hasDatabases(runtime) {
@@ -39,24 +40,27 @@ export async function checkDatabases({ old, current }, home, runtime) {
     const ports = isDocker
       ? { postgres: 5432, redis: 6379 }
       : { postgres: new URL(POSTGRES_URL).port, redis: new URL(REDIS_URL).port };
-    writeProject((entry) => printedUrls[entry].replace('PORT', ports[entry]));
+    // Since 0.15.0, each entry has a random password, so definitions no longer spell out its URL.
+    const released = [POSTGRES_URL, REDIS_URL].map((url) => new URL(url).password);
+    const hasFixedPassword = released.includes('devcluster');
+    writeProject(hasFixedPassword ? (entry) => printedUrls[entry].replace('PORT', ports[entry]) : toPlaceholder);
     await old(['up']);
     await write(old, 'old');
     await old(['snapshot', 'save', 'released']);
 
     await current(['up']);
-    await assertRows(current, 'old', 'devcluster');
+    await assertRows(current, 'old', ...released);
 
     await current(['down', '--delete-data']);
-    await assert.rejects(current(['up']), /WRONG_CATALOG_PASSWORD/);
-    writeProject((entry) => `{{catalog.${entry}.url}}`);
+    if (hasFixedPassword) await assert.rejects(current(['up']), /WRONG_CATALOG_PASSWORD/);
+    writeProject(toPlaceholder);
     await current(['up']);
     await write(current, 'new');
     const passwords = await readPasswords(current);
-    assert.ok(!passwords.includes('devcluster'));
+    assert.ok(!passwords.some((password) => released.includes(password)));
     await current(['snapshot', 'save', 'present']);
     await current(['snapshot', 'restore', 'released']);
-    await assertRows(current, 'old', 'devcluster');
+    await assertRows(current, 'old', ...released);
 
     await current(['down', '--delete-data']);
     await current(['up']);
@@ -99,7 +103,7 @@ async function readPasswords(devcluster) {
 }
 
 /** The stand-in for PostgreSQL's image accepts any password, so the apps' passwords are compared too. */
-async function assertRows(devcluster, note, postgresPassword, redisPassword = postgresPassword) {
+async function assertRows(devcluster, note, postgresPassword, redisPassword) {
   assert.deepEqual(
     [await sql(devcluster, 'select note from notes'), await redis(devcluster, 'get note')],
     [note, note],
