@@ -1,11 +1,11 @@
-// A preload for `node --require`. It prints each step of a save or a restore that changes something, and blocks at the
-// step that PAUSE_STEP names until the file RESUME_FILE exists. Meanwhile a test can cause a fault.
-const childProcess = require('node:child_process');
+// A preload for `node --require`. It prints each step of a save, a restore or `down` that changes something, and blocks
+// at the step that PAUSE_STEP names until the file RESUME_FILE exists. Meanwhile a test can cause a fault.
 const fs = require('node:fs');
 const http = require('node:http');
 
 const counts = new Map();
 const readRealTime = performance.now.bind(performance);
+const isDown = process.argv.includes('down');
 let resumedAt;
 
 function reachStep(kind) {
@@ -48,7 +48,14 @@ function classifyRequest({ method, path }) {
   if (trashRoute)
     return { data: 'copy', swap: 'swap', mark: 'unmark' }[trashRoute[1]] ?? (method === 'PUT' ? 'entry' : 'delete');
   if (/^\/v2\/(apps|pods)\//.test(path)) return path.includes('devclusterPurpose') ? 'stop' : 'start';
-  return undefined;
+  return isDown ? classifyDockerRequest(method, path) : undefined;
+}
+
+function classifyDockerRequest(method, path) {
+  const removed = method === 'DELETE' && /\/(container|network)s\//.exec(path)?.[1];
+  if (removed) return `remove ${removed}`;
+  if (/\/containers\/[^/]+\/(stop|kill)/.test(path)) return 'stop container';
+  return /\/exec\/[^/]+\/start/.test(path) ? 'exec' : undefined;
 }
 
 /** An upload's step is in the middle of its body. Other requests have been sent, but their response isn't read yet. */
@@ -66,8 +73,7 @@ let hasRemovedJournal = false;
 const startRequest = http.request;
 http.request = (...args) => watchRequest(startRequest(...args));
 watchMethod(fs, 'writeFileSync', (path) => String(path).includes('snapshot-journal.json') && reachStep('journal'));
-watchMethod(childProcess, 'spawn', (program) => program === 'tar' && reachStep('pack'));
-watchMethod(process, 'kill', (_pid, signal) => signal === 'SIGTERM' && reachStep('signal'));
+watchMethod(fs.promises, 'rename', (_from, to) => isDown && String(to).endsWith('cluster.json') && reachStep('record'));
 watchMethod(fs, 'linkSync', (path) => String(path).endsWith('.partial') && reachStep('publish'));
 watchMethod(fs, 'rmSync', (path) => {
   if (!String(path).endsWith('snapshot-journal.json')) return;
