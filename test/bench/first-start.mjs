@@ -31,7 +31,7 @@ async function withFreshClone(measure) {
     // If `down` has failed, it needs the cluster's record for another try.
     if (existsSync(join(env.XDG_STATE_HOME, 'devcluster', env.DEVCLUSTER_NAME, 'cluster.json')))
       console.error(
-        `A cluster is left. To remove it: XDG_STATE_HOME=${env.XDG_STATE_HOME} devcluster down -c ${env.DEVCLUSTER_NAME}`,
+        `A cluster is left. To remove it: XDG_STATE_HOME=${env.XDG_STATE_HOME} devcluster down -c ${env.DEVCLUSTER_NAME} --delete-data`,
       );
     else rmSync(folder, { recursive: true, force: true });
   }

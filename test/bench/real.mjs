@@ -51,7 +51,7 @@ try {
   for (let i = 0; i < runs; i++) await round();
   table();
 } finally {
-  await command('down').catch(() => {});
+  await command('down', '--delete-data').catch(() => {});
   rmSync(state, { recursive: true, force: true });
 }
 

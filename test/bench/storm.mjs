@@ -59,7 +59,7 @@ try {
   await real?.stop();
   if (!values.keep) {
     for (const name of names)
-      await devcluster(environment(name), 'down').catch((error) => console.error(error.message));
+      await devcluster(environment(name), 'down', '--delete-data').catch((error) => console.error(error.message));
     rmSync(state, { recursive: true, force: true });
   }
 }

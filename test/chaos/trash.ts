@@ -3,7 +3,7 @@ import { deadlineSeconds } from '../support/deadline.ts';
 import { isWhole, type Known, type Step, step } from './known.ts';
 import type { User } from './user.ts';
 
-/** The data of removed apps, which only emptying the trash or `down` may delete. */
+/** The data of removed apps, which only emptying the trash or `down --delete-data` may delete. */
 
 interface Removal {
   id: string;

@@ -6,15 +6,13 @@ import Docker from 'dockerode';
 import { expect, it, onTestFinished } from 'vitest';
 import { labels, nodeContainerName } from '../../src/components/docker-names.ts';
 import { packToBuffer } from '../../src/runtime/docker/engine/archive.ts';
-import { createTypist } from '../integration/typist.ts';
 import { deploy, volumeApp } from '../integration/volume-apps.ts';
 import { skipped } from '../support/skipped.ts';
-import { noTerminal } from '../support/terminal.ts';
 import { createDockerWorkspace } from './cluster.ts';
 import { engineAnswers } from './test-engine.ts';
 
 const title = '`down` of stopped nodes in Docker';
-const none = skipped(!noTerminal() && (await engineAnswers()), title, noTerminal() ?? 'no Docker');
+const none = skipped(await engineAnswers(), title, 'no Docker');
 
 const movedFolder = '/var/lib/mesos';
 const ids = ['/data/db', '/data/old'];
@@ -27,16 +25,12 @@ async function startWithData(flags: object) {
   const run = (line: string) => workspace.run(...line.split(' '), '--json').json();
   const exec = async (id: string, script: string) =>
     (await workspace.spawn('exec', id, '--', 'sh', '-c', script)).stdout;
-  const setUp = async () => {
-    await run('up --runtime docker --nodes 1 --no-samples');
-    await deploy(workspace, ...ids.map((id) => volumeApp(id, { healthChecks: [] })));
-  };
-  await setUp();
-  for (const id of ids)
-    await exec(id, `cd data; echo ${id} >rows; ln rows link; chown 70:70 rows; truncate -s 5M holes`);
+  await run('up --runtime docker --nodes 1 --no-samples');
+  await deploy(workspace, ...ids.map((id) => volumeApp(id, { healthChecks: [] })));
+  for (const id of ids) await exec(id, `cd data; echo ${id} >rows; ln rows link; chown 70:70 rows`);
   for (const line of ['remove /data/old', 'trash list']) await run(line);
   const readRows = (id: string) => exec(id, 'ls -ln data/rows; cat data/link');
-  return { workspace, run, setUp, readRows };
+  return { workspace, run, readRows };
 }
 
 const rowsOf = (id: string) => new RegExp(`2 +70 +70.*\n${id}`);
@@ -67,23 +61,19 @@ async function dropAgentVolume(cluster: string, { isDowngrade = false } = {}): P
 }
 
 it.skipIf(none).each([
-  { stop: 'down --keep-data', flags: {}, size: 'kB' },
-  { stop: 'down --keep-data', flags: { work_dir: movedFolder }, size: 'kB' },
-  // Outside a volume only Docker's own archives can read, and those fill holes.
-  { stop: 'stop', flags: { work_dir: movedFolder }, size: 'MB', isEarlier: true },
+  { stop: 'down', flags: {} },
+  { stop: 'down', flags: { work_dir: movedFolder } },
+  { stop: 'stop', flags: { work_dir: movedFolder }, isEarlier: true },
 ])(
-  `${title} saves the volumes and the trash with their owners and links: $stop, $flags`,
-  async ({ stop, flags, size, isEarlier }) => {
-    const { workspace, run, setUp, readRows } = await startWithData(flags);
+  `${title} keeps the volumes and the trash with their owners and links: $stop, $flags`,
+  async ({ stop, flags, isEarlier }) => {
+    const { workspace, run, readRows } = await startWithData(flags);
     await run(stop);
     if (isEarlier) await dropAgentVolume(workspace.cluster);
-    const screen = await createTypist(workspace).run('devcluster down');
-    expect(screen).toContain(` ${size}). To restore it`);
+    expect((await workspace.run('down')).stdout).toContain('Kept for the next `up`: its volumes, its trash.');
 
-    await setUp();
-    const { snapshots } = await workspace.run('snapshot', 'list', '--json').json<{ snapshots: { name: string }[] }>();
-    for (const { name } of snapshots) await run(`snapshot restore ${name}`);
-    for (const id of ids) expect(await readRows(id)).toMatch(rowsOf(id));
+    for (const line of ['up --nodes 1 --no-samples', 'trash restore /data/old']) await run(line);
+    for (const id of ids) await expect.poll(() => readRows(id)).toMatch(rowsOf(id));
   },
 );
 

@@ -281,7 +281,7 @@ describe.skipIf(none)('real agents on one engine', () => {
     expect((await docker.getContainer(nameOf('bridge')).inspect()).State.Running).toBe(true);
 
     // `down` removes them too.
-    await workspace.spawn('down', '--json').json();
+    await workspace.spawn('down', '--delete-data', '--json').json();
     const filters = { label: [`devcluster.cluster=${workspace.cluster}`] };
     expect(await docker.listContainers({ all: true, filters })).toEqual([]);
     expect(await docker.listNetworks({ filters })).toEqual([]);

@@ -165,7 +165,7 @@ describe.skipIf(none)('a cluster of real programs', () => {
   }
 
   async function expectDownToLeaveNothing(): Promise<void> {
-    await workspace.spawn('down', '--json').json();
+    await workspace.spawn('down', '--delete-data', '--json').json();
     const filters = { label: [`devcluster.cluster=${workspace.cluster}`] };
     expect(await docker.listContainers({ all: true, filters })).toEqual([]);
     expect(await docker.listNetworks({ filters })).toEqual([]);

@@ -18,6 +18,10 @@ const database = volumeApp('/data/db', { healthChecks: [] });
 const runInApp = async (workspace: DockerWorkspace, script: string) =>
   (await workspace.spawn('exec', '/data/db', '--', 'sh', '-c', script)).stdout;
 
+async function expectKeptVolumes(workspace: DockerWorkspace): Promise<void> {
+  expect((await workspace.run('down')).stdout).toContain('Kept for the next `up`: its volumes.');
+}
+
 it.skipIf(none)('secrets and `down` reach a node whose bind has gone', async () => {
   // Rancher Desktop replaces a bind's source by a placeholder, which it deletes once the container has started.
   const api = await startNewerApi(socketPath, undefined, ({ HostConfig }) => {
@@ -53,14 +57,12 @@ it.skipIf(none)('secrets and `down` reach a node whose bind has gone', async () 
   await workspace.run('stop', '--json').json();
   await runAndHideFiles('start');
 
-  const { undoSnapshot } = await workspace.run('down', '--json').json<{ undoSnapshot: string }>();
+  await expectKeptVolumes(workspace);
   await workspace.run('up', '--json').json();
-  await deploy(workspace, database);
-  await workspace.run('snapshot', 'restore', undoSnapshot, '--json').json();
-  expect(await runInApp(workspace, 'cat data/rows')).toBe('precious\n');
+  await expect.poll(() => runInApp(workspace, 'cat data/rows')).toBe('precious\n');
 });
 
-it.skipIf(none)('`down` names the data of a node that a lost record had', { tags: ['release'] }, async () => {
+it.skipIf(none)('`down` keeps the data of a node that a lost record had', { tags: ['release'] }, async () => {
   const workspace = await createDockerWorkspace();
   onTestFinished(() => workspace.close());
   await workspace.run('up', '--nodes', '4', '--no-samples', '--json').json();
@@ -69,7 +71,7 @@ it.skipIf(none)('`down` names the data of a node that a lost record had', { tags
   await workspace.run('down', '--keep-data', '--json').json();
   rmSync(join(workspace.stateHome, 'devcluster', workspace.cluster), { recursive: true });
   await workspace.run('up', '--nodes', '3', '--no-samples', '--json').json();
-  expect((await workspace.run('down')).stderr).toContain('An earlier node-4 ran in Docker');
+  await expectKeptVolumes(workspace);
 });
 
 const movedAgent = 'components: { mesos-agent: { flags: { work_dir: /var/lib/mesos } } }\n';
@@ -77,7 +79,7 @@ const movedAgent = 'components: { mesos-agent: { flags: { work_dir: /var/lib/mes
 it.skipIf(none).each([
   { change: 'set', before: '', after: movedAgent },
   { change: 'removed', before: movedAgent, after: '' },
-])('`down` names the data from before `work_dir` was $change', { tags: ['release'] }, async ({ before, after }) => {
+])('`down` keeps the data from before `work_dir` was $change', { tags: ['release'] }, async ({ before, after }) => {
   const workspace = await createDockerWorkspace();
   onTestFinished(() => workspace.close());
   const startWith = (settings: string) => {
@@ -89,10 +91,10 @@ it.skipIf(none).each([
   await runInApp(workspace, 'echo precious >data/rows');
   await workspace.run('stop', '/data/db', '--json').json();
   await startWith(after);
-  expect((await workspace.run('down')).stderr).toContain('node-1 has left data in an earlier work_dir');
+  await expectKeptVolumes(workspace);
 });
 
-it.skipIf(none)("`down` saves a volume that its agent's journal has lost", { tags: ['release'] }, async () => {
+it.skipIf(none)("`down` keeps a volume that its agent's journal has lost", { tags: ['release'] }, async () => {
   const workspace = await createDockerWorkspace();
   onTestFinished(() => workspace.close());
   await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json();
@@ -104,10 +106,7 @@ it.skipIf(none)("`down` saves a volume that its agent's journal has lost", { tag
   await workspace.spawn('exec', 'node-1', '--', 'rm', journal);
   await workspace.run('start', 'node-1/mesos-agent', '--json').json();
 
-  const { undoSnapshot } = await workspace.run('down', '--json').json<{ undoSnapshot: string }>();
+  await expectKeptVolumes(workspace);
   await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json();
-  await deploy(workspace, database);
-  await workspace.run('snapshot', 'restore', undoSnapshot, '--json').json();
-  await workspace.run('start', '/data/db', '--json').json();
-  expect(await runInApp(workspace, 'cat data/rows')).toBe('precious\n');
+  expect((await workspace.spawn('exec', 'node-1', '--', 'cat', `${volume}/rows`)).stdout).toBe('precious\n');
 });

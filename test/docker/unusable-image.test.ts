@@ -49,7 +49,7 @@ describe.skipIf(none)('a Node.js that works on this machine, but not in an image
     working = await nodeImage(workspace);
     await testEngine.call('POST', `/images/${working}/tag?repo=node&tag=${major}-slim`);
   });
-  afterEach(() => workspace.spawn('down', '--json').json());
+  afterEach(() => workspace.spawn('down', '--delete-data', '--json').json());
   afterAll(async () => {
     await workspace?.close();
     for (const name of [...made].reverse()) await testEngine.call('DELETE', `/images/${name}`);

@@ -8,9 +8,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import type { DeploymentInfo } from '#protocols/marathon/types';
 import { httpJson } from '#support/http/client';
 import { observe } from '../integration/observe.ts';
-import { createTypist } from '../integration/typist.ts';
 import { skipped } from '../support/skipped.ts';
-import { noTerminal } from '../support/terminal.ts';
 import { createDockerWorkspace, type DockerWorkspace } from './cluster.ts';
 import { given, toImageSettings } from './given-images.ts';
 import { buildTestImages } from './images/build.ts';
@@ -287,7 +285,7 @@ describe.skipIf(none)(title, () => {
 
   it.each([
     { group: 'slow', line: 'stop', seconds: 5, fields: {} },
-    { group: 'slower', line: 'down --keep-data', seconds: 12, fields: { taskKillGracePeriodSeconds: 60 } },
+    { group: 'slower', line: 'down', seconds: 12, fields: { taskKillGracePeriodSeconds: 60 } },
   ])('is written by a Docker task that needs $seconds s during `$line`', async ({ group, line, seconds, fields }) => {
     const cmd = `trap 'sleep ${seconds}; ${writeRows}; exit' TERM; sleep 3600 & wait`;
     await deploy(group, [{ ...createDatabase(group, cmd), ...fields }]);
@@ -295,20 +293,5 @@ describe.skipIf(none)(title, () => {
     await run('up');
     await expectRows(`/${group}/db`);
     expect(stderr).not.toContain(`/${group}/db gets at most`);
-  });
-
-  it.skipIf(noTerminal())('is saved by `down` from a running node, and from a stopped one', async () => {
-    // Without an image, a task gets this time only from Marathon, and not from its node's stop.
-    const cmd = "trap 'sleep 5; echo orders >data/rows; exit' TERM; : >data/started; sleep 3600 & wait";
-    const container = { type: 'MESOS', volumes: [volumes[0]] };
-    await deploy('saved', [{ ...createDatabase('saved', cmd), container, taskKillGracePeriodSeconds: 60 }]);
-    write('group.json', { id: '/saved', enforceRole: true, apps: [{ ...createDatabase('saved'), container }] });
-    for (const line of ['status', 'stop']) {
-      await run(line);
-      const screen = await createTypist(workspace, { columns: 200 }).run(`devcluster down -c ${workspace.cluster}`);
-      await run('up');
-      await run(`snapshot restore ${/restore (down-\S+)/.exec(screen)?.[1] ?? screen}`);
-      await expectRows('/saved/db', 'data/rows');
-    }
   });
 });

@@ -344,7 +344,7 @@ async function returnToEmbeddedServers(workspace: DockerWorkspace): Promise<void
 }
 
 async function removeCluster(workspace: DockerWorkspace): Promise<void> {
-  await workspace.spawn('down', '--json').json();
+  await workspace.spawn('down', '--delete-data', '--json').json();
   expect(await workspace.remains()).toEqual([]);
   expect(existsSync(join(workspace.stateHome, 'devcluster', workspace.cluster))).toBe(false);
 }
@@ -421,7 +421,7 @@ describe.skipIf(none)(title, { timeout: 10 * deadlineMs }, () => {
       }
       expect(await observe(workspace).apps()).toMatchObject([{ id: '/shop/web', instances: 0 }]);
 
-      await workspace.spawn('down', '--json').json();
+      await workspace.spawn('down', '--delete-data', '--json').json();
       configure(mesos);
       await workspace.spawn('up', '--json').json();
       await workspace.spawn('deploy', 'api.json', '--json').json();

@@ -107,14 +107,6 @@ it.skipIf(none)('an existing cluster keeps its mounts, and commands warn of them
   await expect.poll(() => runInApp('cat /data/note')).toBe('kept\n');
   expect((await workspace.run('snapshot', 'save', 'one')).stderr).toContain(warning);
   expect((await workspace.run('snapshot', 'restore', 'one', '--yes')).stderr).toContain(warning);
-
-  // An app without an image writes to the real volume, so `down` has something to save.
-  const cmd = 'echo first >data/note; sleep 3600';
-  const plain = { ...database, id: '/data/plain', cmd, container: { type: 'MESOS', volumes: [container.volumes[0]] } };
-  await writeFile(join(workspace.folder, 'plain.json'), JSON.stringify(plain));
-  await workspace.run('deploy', 'plain.json', '--json').json();
-  await expect.poll(async () => (await workspace.spawn('exec', plain.id, '--', 'ls', 'data')).stdout).toBe('note\n');
-  expect((await workspace.run('down')).stderr).toContain(warning);
 });
 
 it.skipIf(none)("a temporary cluster's own host folder is in its volume", { tags: ['release'] }, async () => {

@@ -50,12 +50,12 @@ describe.skipIf(none)("a catalog entry's password", () => {
     writeProject(workspace);
     await succeed(workspace, 'up');
     await query(workspace, "create table notes as select 'first'");
-    await succeed(workspace, 'stop');
-    const { undoSnapshot } = await succeed<{ undoSnapshot: string }>(workspace, 'down');
+    await succeed(workspace, 'snapshot', 'save', 'first');
+    await succeed(workspace, 'down', '--delete-data');
 
     await succeed(workspace, 'up');
     await query(workspace, "create table notes as select 'second'");
-    const restored = await workspace.run('snapshot', 'restore', undoSnapshot);
+    const restored = await workspace.run('snapshot', 'restore', 'first');
     expect(await readAsApp(workspace)).toBe('first');
     await follow(workspace, restored, /^trash restore /);
     expect(await readAsApp(workspace)).toBe('second');
@@ -131,15 +131,20 @@ describe.skipIf(none)("a catalog entry's password", () => {
     await succeed(workspace, 'catalog', 'remove', 'postgres', '--yes');
     await succeed(workspace, 'catalog', 'add', 'postgres');
     expect(await readAsApp(workspace)).toContain('"notes" does not exist');
-    const { trashSnapshots } = await succeed<{ trashSnapshots: string[] }>(workspace, 'down');
+    await succeed(workspace, 'down');
+    await succeed(workspace, 'up');
+    await succeed(workspace, 'trash', 'restore', '/catalog/postgres');
+    expect(await readAsApp(workspace)).toBe('first');
+    await succeed(workspace, 'snapshot', 'save', 'first');
+    await succeed(workspace, 'down', '--delete-data');
 
     await succeed(workspace, 'up');
     await succeed(workspace, 'update', '/web', '--set', 'env.UNDONE=yes');
-    await succeed(workspace, 'snapshot', 'restore', trashSnapshots[0]!);
+    await succeed(workspace, 'snapshot', 'restore', 'first');
     await succeed(workspace, 'rollback', '/catalog/postgres');
     await succeed(workspace, 'rollback', '/web');
     expect(await readAsApp(workspace)).toBe('first');
-    await succeed(workspace, 'down', '--keep-data');
+    await succeed(workspace, 'down');
     await succeed(workspace, 'up');
     expect(await readAsApp(workspace)).toBe('first');
   });

@@ -281,7 +281,7 @@ describe('a running cluster', () => {
 describe('two clusters', () => {
   beforeEach(openWorkspace);
   afterEach(async () => {
-    await workspace.run('down', '--all');
+    await workspace.run('down', '--all', '--delete-data');
     await workspace.close();
   });
 

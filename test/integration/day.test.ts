@@ -433,10 +433,10 @@ async function searchForSecrets(): Promise<void> {
   expect(texts.some(([where, text]) => where.includes(secretFiles) && text === planted)).toBe(true);
 }
 
-/** `down` leaves nothing behind. */
+/** `down --delete-data` leaves nothing behind. */
 async function removeCluster(): Promise<void> {
   expect((await run('remove', '/shop')).code).toBe(0);
-  expect((await run('down')).stdout).toContain('is removed');
+  expect((await run('down', '--delete-data')).stdout).toContain('is removed');
   expect(workspace.leftovers()).toEqual([]);
 }
 

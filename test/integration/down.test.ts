@@ -6,7 +6,7 @@ import type { Workspace } from './workspace.ts';
 
 const up = (workspace: Workspace) => workspace.run('up', '--nodes', '1', '--only', 'zookeeper', '--json').json();
 
-it('`down` says whether data is kept or removed', async ({ workspace }) => {
+it('`down` removes a cluster without data that --keep-data has kept', async ({ workspace }) => {
   await up(workspace);
   expect((await workspace.run('down', '--keep-data')).stdout).toContain('Its data is kept for the next `up`.');
   expect((await workspace.run('down')).stdout).toBe(`The kept data of '${workspace.cluster}' is removed.\n`);

@@ -141,7 +141,8 @@ describe('with a changed configuration', () => {
     await configure({ platform: 'dcos' });
     // A cluster can't leave that platform again.
     onTestFinished(async () => {
-      for (const command of ['down', 'up']) await workspace.run(command, '--json').json();
+      await workspace.run('down', '--delete-data', '--json').json();
+      await workspace.run('up', '--json').json();
     });
     await workspace.run('up', '--json').json();
     // The task only crashes once Marathon has finished the deployment, and can no longer cancel it.

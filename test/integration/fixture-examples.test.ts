@@ -291,7 +291,9 @@ describe('test files that fail', { tags: ['release'] }, () => {
     expect(status).toMatchObject({ state: 'running', endpoints: { console: expect.stringMatching(/^http/) } });
     const apps = await shell.run('apps', '-c', name, '--json').json<{ id: string }[]>();
     expect(apps.map(({ id }) => id)).toEqual([expect.stringMatching(/^\/w1-\w+\/job$/)]);
-    await run(process.execPath, [join(packageFolder, 'bin/devcluster.js'), 'down', '-c', name], { env });
+    await run(process.execPath, [join(packageFolder, 'bin/devcluster.js'), 'down', '-c', name, '--delete-data'], {
+      env,
+    });
     await untilNothingIsLeft();
   });
 

@@ -28,7 +28,7 @@ beforeEach(async () => {
 });
 afterEach(async () => {
   await Promise.all(running.splice(0).map(kill));
-  await workspace.run('down', '--all');
+  await workspace.run('down', '--all', '--delete-data');
   await workspace.close();
 });
 

@@ -154,7 +154,7 @@ describe('a failed start', () => {
     const { code } = await workspace
       .with({ env: { DEVCLUSTER_KEEP: '1' } })
       .spawn('run', '-c', workspace.cluster, ...options, '--', 'true');
-    onTestFinished(async () => void (await workspace.run('down')));
+    onTestFinished(async () => void (await workspace.run('down', '--delete-data')));
     return { code, record: await createRecordStore(workspace.environment).read(workspace.cluster) };
   };
 

@@ -98,7 +98,7 @@ async function removeKept(project: string, output: string): Promise<string[][]> 
   const kept: string[][] = [];
   for (const name of new Set(output.match(/(?<=npx devcluster down -c )\S+/g))) {
     const apps = await shell.run('apps', '-c', name, '--json').json<{ id: string }[]>();
-    await shell.run('down', '-c', name, '--json').json();
+    await shell.run('down', '-c', name, '--delete-data', '--json').json();
     kept.push(apps.map(({ id }) => id));
   }
   return kept.sort();

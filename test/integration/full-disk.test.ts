@@ -122,7 +122,7 @@ describe.skipIf(noSmallDisk)('a cluster on a full disk', () => {
     ['down', ['--keep-data'], 'kept'],
   ])('`%s` keeps the data of a cluster when no inode is left', async (command, options, phase) => {
     const other = ['-c', 'kept'];
-    onTestFinished(async () => void (await workspace.spawn('down', ...other)));
+    onTestFinished(async () => void (await workspace.spawn('down', '--delete-data', ...other)));
     await workspace
       .spawn('up', ...other, '--nodes', '1', '--only', 'zookeeper,mesos-master,mesos-agent', '--json')
       .json();
@@ -138,7 +138,7 @@ describe.skipIf(noSmallDisk)('a cluster on a full disk', () => {
 
   it('removes a cluster when there is no inode left for its lock', async () => {
     const other = ['-c', 'other'];
-    onTestFinished(async () => void (await workspace.spawn('down', ...other)));
+    onTestFinished(async () => void (await workspace.spawn('down', '--delete-data', ...other)));
     await workspace.spawn('up', ...other, '--nodes', '1', '--only', 'zookeeper', '--json').json();
     disk.fill('inodes');
     expect((await workspace.spawn('doctor')).stdout).toContain('The disk is full: no inodes are left');

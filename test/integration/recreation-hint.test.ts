@@ -2,12 +2,11 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { follow } from './lost-data.ts';
 import { fillVolumes, readVolumes, volumeApp } from './volume-apps.ts';
 import { createWorkspace } from './workspace.ts';
 
-it.for(['status', 'stop', 'down --keep-data'])(
-  'following the hint for a change that needs `down` keeps the data after `%s`',
+it.for(['status', 'stop', 'down'])(
+  'following the hint for a change that needs a new cluster keeps the data after `%s`',
   { tags: ['slow'] },
   async (before) => {
     const workspace = await createWorkspace();
@@ -22,11 +21,13 @@ it.for(['status', 'stop', 'down --keep-data'])(
     const data = fillVolumes(workspace, 'orders');
     await run(before);
     configure(3);
-    expect((await workspace.run('up')).stderr).toMatch(
-      /devcluster(\.js)? down`.*this command again.*snapshot restore NAME/s,
-    );
-    await run('down');
-    await follow(workspace, await workspace.run('up'), /^snapshot restore down-/);
+    const { hint } = JSON.parse((await workspace.run('up', '--json')).stdout).error as { hint: string };
+    const advice = hint.slice(hint.indexOf('undo the change'));
+    const steps = advice.matchAll(/undo the change|Make the change|this command again|(?<=devcluster(?:\.js)? )[^`]+/g);
+    for (const [step] of steps)
+      if (step.endsWith('the change')) configure(step.startsWith('undo') ? 1 : 3);
+      else await run(step === 'this command again' ? 'up' : step.replace('NAME', 'before'));
+    expect(await run('status')).toMatchObject({ nodes: { length: 3 } });
     expect(readVolumes(workspace)).toEqual(data);
   },
 );

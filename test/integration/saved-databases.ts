@@ -34,8 +34,8 @@ async function dropEverything(shell: Shell): Promise<void> {
 }
 
 /**
- * Fills both databases, and gets every row back: after `down --keep-data` and `stop`, from a snapshot, in a second
- * worktree, and on a new cluster from the snapshot of `down` and from a file.
+ * Fills both databases, and gets every row back: after `down` and `stop`, from a snapshot, in a second
+ * worktree, and on a new cluster from a snapshot and from a file.
  * @param options those of both entries
  */
 export async function checkSavedDatabases(workspace: Workspace, options: object = {}): Promise<void> {
@@ -63,7 +63,7 @@ export async function checkSavedDatabases(workspace: Workspace, options: object 
   redis('set', 'cart', 'three apples');
   const everything = await readEverything(main);
   expect(everything).toEqual([expect.stringContaining(`${rowCount}|`), 'three apples']);
-  await main.run('down', '--keep-data', '--json').json();
+  await main.run('down', '--json').json();
   await main.run('up', '--json').json();
   expect(await readEverything(main)).toEqual(everything);
   await main.run('stop', '/catalog', '--json').json();
@@ -89,9 +89,9 @@ export async function checkSavedDatabases(workspace: Workspace, options: object 
   }
   expect([await readEverything(main), await serverStart()]).toEqual([everything, startedAt]);
 
-  const { undoSnapshot } = await main.run('down', '--json').json<{ undoSnapshot: string }>();
+  await main.run('down', '--delete-data', '--json').json();
   await main.run('up', '--json').json();
-  await main.run('snapshot', 'restore', undoSnapshot, '--json').json();
+  await main.run('snapshot', 'restore', 'seeded', '--json').json();
   expect(await readEverything(main)).toEqual(everything);
   await dropEverything(main);
   expect(await main.run('snapshot', 'restore', '--file', file, '--json').json()).toMatchObject({ omitted: 0 });

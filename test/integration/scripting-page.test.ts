@@ -1,13 +1,13 @@
 /** @module-tag release */
 // The blocks of scripting.md and json-output.md that read JSON output with jq, and the opening of generate.md.
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { describe, expect } from 'vitest';
 import { block } from '../support/manual.ts';
 import { skippedWithout } from '../support/skipped.ts';
+import { writeSnapshotFile } from '../unit/features/snapshots/snapshot-files.ts';
 import { it } from './fixture.ts';
 import { openReaderShell } from './reader-shell.ts';
-import { createTypist } from './typist.ts';
 import { deploy, fillVolumes, readVolumes, volumeApp } from './volume-apps.ts';
 
 const title = 'the scripts of scripting.md';
@@ -24,7 +24,7 @@ describe.skipIf(skippedWithout('jq', title) || skippedWithout('python3', title))
     openReaderShell(workspace).replay(block('readErrorCode') + block('listRunningApps'));
   });
 
-  it("restore the newest snapshot that `down` hasn't saved", async ({ workspace, cluster: _ }) => {
+  it("restore the newest snapshot that an earlier release's `down` hasn't saved", async ({ workspace, cluster: _ }) => {
     const shell = openReaderShell(workspace);
     await deploy(workspace, volumeApp('/data/db'));
     fillVolumes(workspace, 'older');
@@ -32,9 +32,7 @@ describe.skipIf(skippedWithout('jq', title) || skippedWithout('python3', title))
     const rows = fillVolumes(workspace, 'seeded');
     const { file } = await workspace.run('snapshot', 'save', 'seeded', '--json').json<{ file: string }>();
     fillVolumes(workspace, 'broken');
-    expect(await createTypist(workspace).run('devcluster down')).toContain('The data is saved');
-    await workspace.run('up', '--nodes', '1', '--no-samples', '--json').json();
-    await deploy(workspace, volumeApp('/data/db'));
+    await writeSnapshotFile(join(dirname(file), 'down-2026-03-01-140509.tar'), ['/data/db'], { undo: {} });
 
     expect(shell.run(block('restoreNewest'))).toContain('from seeded');
     expect(readVolumes(workspace)).toEqual(rows);

@@ -145,7 +145,7 @@ export function listLeftovers(cluster: SnapshotCluster): string[] {
 }
 
 /** Waits until each app has as many instances as at first. @returns the ids of their tasks */
-export function expectRunningApps({ workspace }: SnapshotCluster): Promise<string[]> {
+function expectRunningApps({ workspace }: SnapshotCluster): Promise<string[]> {
   return eventually(async () => {
     const tasks = await listRunningTasks(workspace);
     expect(Object.fromEntries(Object.entries(tasks).map(([id, { length }]) => [id, length]))).toEqual(instanceCounts);

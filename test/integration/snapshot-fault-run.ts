@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { expect, onTestFailed, onTestFinished } from 'vitest';
 import { timeoutUnderTest } from '../support/deadline.ts';
 import { follow } from './lost-data.ts';
-import type { Result, Shell } from './shell.ts';
+import type { Result } from './shell.ts';
 import {
   expectNoRollback,
   expectWholeCluster,
@@ -31,8 +31,6 @@ export interface Pause {
   step: string;
   /** Is called while the command is blocked at the step. */
   onPause(command: ChildProcess): unknown;
-  /** Runs the command; by default, the workspace. */
-  shell?: Shell;
 }
 
 /** Runs a command that must reach the step. Its stderr has a line for each of its steps. */
@@ -41,10 +39,10 @@ export async function runWithPause(
   args: string[],
   pause: Pause,
 ): Promise<Result> {
-  const { step, onPause, shell = workspace } = pause;
+  const { step, onPause } = pause;
   const resumeFile = join(workspace.folder, `resume-${randomUUID()}`);
   const env = { NODE_OPTIONS: `--require "${preload}"`, PAUSE_STEP: step, RESUME_FILE: resumeFile };
-  const { child, ended, waitForOutput } = shell.with({ env }).spawn(...args);
+  const { child, ended, waitForOutput } = workspace.with({ env }).spawn(...args);
   onTestFinished(() => void child.kill('SIGKILL'));
   let stderr = '';
   child.stderr?.on('data', (chunk) => {

@@ -1,8 +1,6 @@
 /** @module-tag release */
 // Interrupts saves and restores by signals and lost nodes. snapshot-fault-cases.ts chooses the steps.
-import { type ChildProcess, execSync } from 'node:child_process';
-import { copyFileSync, mkdirSync } from 'node:fs';
-import { join } from 'node:path';
+import type { ChildProcess } from 'node:child_process';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { httpJson } from '#support/http/client';
 import type { StatusDocument } from '../../src/cluster/status.ts';
@@ -11,18 +9,15 @@ import { killNode } from '../../src/runtime/process/lifecycle.ts';
 import { eventually } from '../support/eventually.ts';
 import type { SpawnedCommand } from './shell.ts';
 import {
-  expectRunningApps,
   expectWholeCluster,
   prepareBaseline,
   readLabel,
   readSavedLabel,
   type SnapshotCluster,
-  snapshotName,
   startSnapshotCluster,
 } from './snapshot-cluster.ts';
 import { selectCases, steps } from './snapshot-fault-cases.ts';
 import { commandLines, resetApps, runWithPause, testFault } from './snapshot-fault-run.ts';
-import { listRunningTasks } from './volume-apps.ts';
 import { createWorkspace, type Workspace } from './workspace.ts';
 
 let workspace: Workspace;
@@ -116,29 +111,4 @@ describe('when the command is interrupted', () => {
     expect(saved.code).toBe(0);
     expect(await expectWholeCluster(cluster, baseline)).toMatchObject({ isSaved: true });
   });
-
-  it.for(['signal 1', 'journal 1', 'pack 2'])(
-    'Ctrl-C at %s of the save of `down` in a second checkout keeps the cluster and its apps',
-    async (step) => {
-      const folder = join(workspace.folder, 'second');
-      mkdirSync(folder, { recursive: true });
-      for (const file of ['devcluster.yml', 'db.json', 'pair.json'])
-        copyFileSync(join(workspace.folder, file), join(folder, file));
-      // Only projects of one repository share a cluster.
-      execSync('git init -q', { cwd: workspace.folder });
-      const baseline = await prepareBaseline(cluster);
-      const shell = workspace.with({ folder });
-      const stoppedTasks = await expectRunningApps(cluster);
-      expect((await runWithPause(cluster, ['down'], { step, onPause: pressCtrlC, shell })).code).toBe(130);
-      // The nodes start again, and Marathon lists the stopped tasks until their agents are back.
-      await eventually(async () => {
-        const tasks = Object.values(await listRunningTasks(workspace)).flat();
-        expect(tasks.filter((id) => !stoppedTasks.includes(id))).toHaveLength(stoppedTasks.length);
-      });
-      expect(await expectWholeCluster(cluster, baseline)).toEqual({ isSaved: false, isRestored: false });
-      const { snapshots } = await workspace.run('snapshot', 'list', '--json').json<{ snapshots: object[] }>();
-      expect(snapshots).toContainEqual(expect.objectContaining({ name: snapshotName }));
-      expect(snapshots.filter((each) => 'problem' in each || ('automatic' in each && each.automatic))).toEqual([]);
-    },
-  );
 });

@@ -1,11 +1,10 @@
-import { execFileSync, execSync, spawnSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import {
   chmodSync,
   existsSync,
   mkdirSync,
   readdirSync,
   readFileSync,
-  rmSync,
   statSync,
   symlinkSync,
   writeFileSync,
@@ -285,88 +284,5 @@ describe('snapshot --file', () => {
     }
     expect([readVolumes(workspace), await listRunningTasks(workspace)]).toEqual([newer, tasks]);
     expect(listAgentFolders(workspace).filter((agent) => existsSync(join(agent, 'staged')))).toEqual([]);
-  });
-});
-
-describe('`down` in a second checkout', { tags: ['release'] }, () => {
-  async function setUp(workspace: Workspace, app: object = volumeApp('/data/db')) {
-    const [first, second] = ['first', 'second'].map((name) => {
-      const folder = join(workspace.folder, name);
-      mkdirSync(folder);
-      execSync('git init -q && git remote add origin https://git.example.com/shop', { cwd: folder });
-      writeFileSync(join(folder, 'db.json'), JSON.stringify(app));
-      writeFileSync(join(folder, 'devcluster.yml'), 'nodes: 1\nsamples: false\napps: [db.json]\n');
-      return workspace.with({ folder });
-    });
-    await first!.run('up', '--json').json();
-    return { first: first!, second: second!, rows: fillVolumes(workspace, 'precious') };
-  }
-
-  it('saves a snapshot that brings the data back, even after an `up` there', async ({ workspace }) => {
-    const { first, second, rows } = await setUp(workspace);
-    await second.run('up', '--json').json();
-    const removed = await second.run('down');
-    expect([removed.code, listVolumeFolders(workspace)]).toEqual([0, []]);
-    const name = /snapshot restore (down-[\d-]+)/.exec(removed.stdout)?.[1];
-    await follow(workspace, await first.run('up'), new RegExp(`^snapshot restore ${name}$`));
-    expect(readVolumes(workspace)).toEqual(rows);
-    // The new cluster has only had one checkout.
-    expect(await first.run('down', '--delete-data', '--json').json()).toEqual({
-      name: workspace.cluster,
-      removed: true,
-    });
-  });
-
-  it('saves a stopped cluster, so that the next `up` is empty as before', async ({ workspace }) => {
-    const { first, second, rows } = await setUp(workspace);
-    await first.run('stop', '--json').json();
-    const removed = await second.run('down');
-    await first.run('up', '--json').json();
-    expect(readVolumes(workspace)).toEqual([undefined]);
-    await follow(workspace, removed, /^snapshot restore /);
-    expect(readVolumes(workspace)).toEqual(rows);
-  });
-
-  it('saves the data that a removal there has moved to the trash', async ({ workspace }) => {
-    const { first, second, rows } = await setUp(workspace);
-    await second.run('remove', '/data/db', '--json').json();
-    const { trashSnapshots } = await second.run('down', '--json').json<{ trashSnapshots: string[] }>();
-    expect(await listNames(workspace)).toEqual(trashSnapshots);
-    await first.run('up', '--json').json();
-    await first.run('snapshot', 'restore', trashSnapshots[0]!, '--json').json();
-    expect(readVolumes(workspace)).toEqual(rows);
-  });
-
-  it("keeps all of its snapshots, and the user's", async ({ workspace }) => {
-    const { first, second } = await setUp(workspace);
-    await first.run('snapshot', 'save', 'down-mine', '--json').json();
-    const names: string[] = [];
-    for (let round = 0; round < 4; round++) {
-      if (round > 0) await first.run('up', '--json').json();
-      fillVolumes(workspace, 'precious');
-      names.unshift((await second.run('down', '--json').json<{ snapshot: string }>()).snapshot);
-    }
-    expect(await listNames(workspace)).toEqual([...names, 'down-mine']);
-  });
-
-  it("keeps the data if it can't save a snapshot, until -c names the cluster", async ({ workspace }) => {
-    const { first, second, rows } = await setUp(workspace);
-    // A file in the place of the snapshots' folder keeps them from being written.
-    writeFileSync(join(workspace.stateHome, 'devcluster/.snapshots'), '');
-    const kept = await second.run('down');
-    rmSync(join(workspace.stateHome, 'devcluster/.snapshots'));
-    expect([kept.code, kept.stderr]).toEqual([3, expect.stringContaining('so it is kept')]);
-    expect(await second.run('down', '--json').json()).toMatchObject({ dataKept: true });
-    await first.run('up', '--json').json();
-    expect(readVolumes(workspace)).toEqual(rows);
-    expect(kept.stderr).toContain(`down -c ${workspace.cluster} --delete-data\``);
-    await second.run('down', '-c', workspace.cluster, '--delete-data', '--json').json();
-    expect(readVolumes(workspace)).toEqual([]);
-  });
-
-  it('saves nothing of a cluster without volumes', async ({ workspace }) => {
-    const { second } = await setUp(workspace, plainApp('/web'));
-    await second.run('down', '--json').json();
-    expect(readdirSync(workspace.stateHome)).toEqual([]);
   });
 });

@@ -318,6 +318,6 @@ describe('other data', { tags: ['release'] }, () => {
     const { nodes } = (await open(new AbortController().signal)).destination.cluster.plan;
     for (const { allocation } of nodes)
       expect(await readdir(join(allocation.dataDir, 'mesos-agent/trash'))).toEqual([]);
-    expect((await workspace.run('down')).stdout).toContain('Its data is deleted.');
+    expect((await workspace.run('down', '--delete-data')).stdout).toContain('Its data is deleted.');
   });
 });

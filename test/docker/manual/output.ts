@@ -1,8 +1,7 @@
 // Compares the output that a page shows with a command's real output.
 
 /** A reader copies these values into later commands: versions, snapshots, ports of URLs, and the ids of commits and tasks. */
-const copiedValues =
-  /\bdown-[\d-]+|\d{4}-\d\d-\d\dT[\d:.]+Z|(?:\.localhost|\b\d+(?:\.\d+){3}):\d+|\b[\da-f]{7,}(?:-[\da-f]{4,})*\b/g;
+const copiedValues = /\d{4}-\d\d-\d\dT[\d:.]+Z|(?:\.localhost|\b\d+(?:\.\d+){3}):\d+|\b[\da-f]{7,}(?:-[\da-f]{4,})*\b/g;
 
 /** The other parts of a line that differ between runs, and their replacements. */
 const varyingParts: readonly (readonly [RegExp, string])[] = [

@@ -1,57 +1,52 @@
-// The way back after `down`, and the data of nodes that have left the cluster.
+// The data and the secrets that `up` finds after `down`, also after the `down` of an earlier release.
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect } from 'vitest';
+import { createRecordStore } from '../../src/cluster/state/record.ts';
+import { statePaths } from '../../src/runtime/paths.ts';
 import { skipped } from '../support/skipped.ts';
 import { noTerminal } from '../support/terminal.ts';
 import { it } from './fixture.ts';
 import { follow } from './lost-data.ts';
 import { createTypist } from './typist.ts';
 import { deploy, fillVolumes, readVolumes, volumeApp, volumePod } from './volume-apps.ts';
+import type { Workspace } from './workspace.ts';
+
+const up = (workspace: Workspace) => workspace.run('up', '--nodes', '1', '--no-samples');
+
+it('brings apps, pods and the trash back after `down`, and nothing after --delete-data', async ({
+  workspace,
+  cluster: _,
+}) => {
+  await deploy(workspace, volumeApp('/data/db'), volumeApp('/data/old'), volumePod('/data/pair'));
+  const rows = fillVolumes(workspace, 'precious');
+  await workspace.run('remove', '/data/old', '--json').json();
+  expect(await workspace.run('down', '--json').json()).toMatchObject({ removed: true, dataKept: true });
+  expect(workspace.leftovers()).toEqual([]);
+
+  expect(await up(workspace)).toMatchObject({ code: 0, stderr: expect.not.stringContaining('snapshot') });
+  await workspace.run('trash', 'restore', '/data/old', '--json').json();
+  expect((await workspace.spawn('exec', '/data/db', '--', 'cat', 'data/rows')).stdout).toBe(rows[0]);
+  expect(readVolumes(workspace)).toEqual(rows);
+  await workspace.run('down', '--delete-data', '--json').json();
+  expect(readdirSync(workspace.stateHome)).toEqual([]);
+});
 
 describe.skipIf(skipped(!noTerminal(), '`down` in a terminal', noTerminal() ?? ''))('`down` in a terminal', () => {
-  it('saves a snapshot, and prints the command that restores it', async ({ workspace, cluster: _ }) => {
-    const definitions = [volumeApp('/data/db'), volumePod('/data/pair')];
-    await deploy(workspace, ...definitions);
-    const rows = fillVolumes(workspace, 'precious');
-    const screen = await createTypist(workspace).run('devcluster down');
-    expect(screen).toMatch(/The data is saved \([\d.]+ kB\)\. To restore it:/);
-    const [, name] = /^ {2}devcluster snapshot restore (\S+)/m.exec(screen)!;
-
-    const up = () => workspace.run('up', '--nodes', '1', '--no-samples');
-    expect((await up()).stderr).toContain(`snapshot restore ${name}`);
-    await deploy(workspace, ...definitions);
-    await workspace.run('snapshot', 'restore', name!, '--json').json();
-    expect(readVolumes(workspace)).toEqual(rows);
-    await workspace.run('down', '--delete-data');
-    expect((await up()).stderr).not.toContain('snapshot');
-    await workspace.run('snapshot', 'remove', name!, '--json').json();
-    await workspace.run('down', '--delete-data');
-    expect(readdirSync(workspace.stateHome)).toEqual([]);
-  });
-
-  it('prints the way back if Ctrl-C comes too late', async ({ workspace, cluster: _ }) => {
-    await deploy(workspace, volumeApp('/data/db'));
-    fillVolumes(workspace, 'precious');
-    const terminal = createTypist(workspace).start('exec devcluster down');
-    await terminal.sees('Removing the cluster');
-    terminal.type('\u0003');
-    await terminal.ended;
-    expect(await terminal.screen.read()).toMatch(/\n {2}devcluster snapshot restore down-/);
-  });
-
-  it('exits with 130 and keeps the data if its terminal is closed', async ({ workspace, cluster: _ }) => {
-    const [stopping, code] = ['stopping', 'code'].map((file) => join(workspace.folder, file));
-    const cmd = `trap 'touch "${stopping}"' TERM; while :; do sleep 100000 & wait; done`;
+  it('lets a task finish writing if its terminal is closed, and exits with 130', async ({ workspace, cluster: _ }) => {
+    const [stopping, closed, code] = ['stopping', 'closed', 'code'].map((file) => join(workspace.folder, file));
+    const finish = `touch "${stopping}"; until [ -e "${closed}" ]; do sleep 0.05; done; printf last >data/rows; exit`;
+    const cmd = `trap '${finish}' TERM; while :; do sleep 100000 & wait; done`;
     await deploy(workspace, volumeApp('/data/db', { cmd, taskKillGracePeriodSeconds: 600 }));
-    const rows = fillVolumes(workspace, 'precious');
     // The outer shell ends with the terminal, and the inner one stays to record the exit code.
     const script = 'trap : HUP; devcluster down --quiet; echo $? >code';
     const terminal = createTypist(workspace).start(`sh -c '${script}'; true`);
     await expect.poll(() => existsSync(stopping!)).toBe(true);
     terminal.close();
+    await terminal.ended;
+    writeFileSync(closed!, '');
     await expect.poll(() => readFileSync(code!, 'utf8')).toBe('130\n');
-    expect(readVolumes(workspace)).toEqual(rows);
+    expect(readVolumes(workspace)).toEqual(['last']);
   });
 
   it('ends a detached `logs -f` when its terminal is closed', async ({ workspace, cluster: _ }) => {
@@ -63,15 +58,6 @@ describe.skipIf(skipped(!noTerminal(), '`down` in a terminal', noTerminal() ?? '
     await terminal.sees('tick');
     terminal.close();
     await expect.poll(() => readFileSync(join(workspace.folder, 'code'), 'utf8')).toBe('130\n');
-  });
-
-  it('keeps the data if the save fails', async ({ workspace, cluster: _ }) => {
-    await deploy(workspace, volumeApp('/data/db'));
-    const rows = fillVolumes(workspace, 'precious');
-    // A file in the place of the snapshots' folder keeps them from being written.
-    writeFileSync(join(workspace.stateHome, 'devcluster/.snapshots'), '');
-    expect(await createTypist(workspace).run('devcluster down', 3)).toContain("can't be saved");
-    expect(readVolumes(workspace)).toEqual(rows);
   });
 });
 
@@ -92,12 +78,12 @@ it('gives the next `up` the secrets without a source, even after an `up` that wa
   configure(`kill -INT "$(cat '${pidFile}')"; exit 1`);
   const interrupted = workspace.spawn('up');
   writeFileSync(pidFile, `${interrupted.child.pid}`);
-  expect([(await interrupted.ended).code, await workspace.run('list', '--json').json()]).toEqual([130, []]);
+  expect((await interrupted.ended).code).toBe(130);
 
   configure('exec sleep 100000');
   await workspace.run('up', '--json').json();
   expect((await workspace.spawn('exec', '/web', '--', 'printenv', 'KEY').ended).stdout).toBe('only-copy\n');
-  // The kept copy is used up, so a removed secret doesn't return.
+  // Without the secret, the cluster has no data.
   await workspace.run('secret', 'remove', 'KEY', '--yes', '--json').json();
   await workspace.run('down', '--json').json();
   expect(readdirSync(workspace.stateHome)).toEqual([]);
@@ -119,11 +105,7 @@ it('names the volumes of a node that has left, and keeps them', async ({ workspa
   const gap = "the volume 'data' of /data/far on node-2, which has left the cluster";
   const saved = await second!.run('snapshot', 'save', 'part', '--json');
   expect([JSON.parse(saved.stdout).apps, saved.stderr]).toEqual([['/data/near'], expect.stringContaining(gap)]);
-  const removed = await second!.run('down', '--json');
-  expect(JSON.parse(removed.stdout)).toMatchObject({
-    dataKept: true,
-    error: { message: expect.stringContaining(gap) },
-  });
+  expect(await second!.run('down', '--json').json()).toMatchObject({ dataKept: true });
   expect(readVolumes(workspace)).toEqual(rows);
 });
 
@@ -143,31 +125,29 @@ it('`prune` and `run` spare running nodes whose record is lost, and `up` brings 
     .toBe(rows[0]);
 });
 
-it.for(['up', 'down'])(
-  '`%s` finishes a `down` that was killed while it deleted the saved data',
-  async (next, { workspace, cluster: _ }) => {
-    const definition = volumeApp('/data/db');
-    await deploy(workspace, definition);
-    const rows = fillVolumes(workspace, 'precious');
-    // The command kills itself once it has marked the record, and the test then damages the volume.
-    const hook = join(workspace.folder, 'kill.cjs');
-    writeFileSync(
-      hook,
-      `const fs = require('fs');
-    const rename = fs.promises.rename;
-    fs.promises.rename = async (from, to) => {
-      await rename(from, to);
-      if (to.endsWith('cluster.json') && fs.readFileSync(to, 'utf8').includes('isSavedForRemoval')) process.kill(process.pid, 'SIGKILL');
-    };
-    require('module').syncBuiltinESMExports();`,
-    );
-    await workspace.with({ env: { NODE_OPTIONS: `--require ${hook}` } }).spawn('down').ended;
-    expect(fillVolumes(workspace, 'half')).toHaveLength(1);
+it("`up` finishes a killed `down` of 0.15.0, and gets that one's secrets and snapshot", async ({
+  workspace,
+  cluster: _,
+}) => {
+  const definition = volumeApp('/data/db');
+  await deploy(workspace, definition);
+  const rows = fillVolumes(workspace, 'precious');
+  const snapshot = 'down-2026-03-01-140509';
+  await workspace.run('snapshot', 'save', snapshot, '--json').json();
+  await workspace.run('down', '--json').json();
+  // That release wrote the handover and marked the record, and then began to delete the volumes.
+  const handover = join(statePaths(workspace.environment).handoversDir, workspace.cluster);
+  mkdirSync(join(handover, 'secrets'), { recursive: true });
+  writeFileSync(join(handover, 'secrets/KEY'), 'only-copy');
+  writeFileSync(join(handover, 'handover.json'), JSON.stringify({ configFolders: [], snapshot }));
+  const records = createRecordStore(workspace.environment);
+  await records.write({ ...(await records.read(workspace.cluster))!, isSavedForRemoval: true });
+  expect(fillVolumes(workspace, 'half')).toHaveLength(1);
 
-    if (next === 'down') await workspace.run('down', '--json').json();
-    const started = await workspace.run('up', '--nodes', '1', '--no-samples');
-    await deploy(workspace, definition);
-    await follow(workspace, started, /^snapshot restore /);
-    expect(readVolumes(workspace)).toEqual(rows);
-  },
-);
+  const started = await up(workspace);
+  expect([readVolumes(workspace), existsSync(handover)]).toEqual([[], false]);
+  await deploy(workspace, { ...definition, env: { KEY: '{{secret.KEY}}' } });
+  await follow(workspace, started, new RegExp(`^snapshot restore ${snapshot}$`));
+  expect(readVolumes(workspace)).toEqual(rows);
+  expect((await workspace.spawn('exec', '/data/db', '--', 'printenv', 'KEY')).stdout).toBe('only-copy\n');
+});
