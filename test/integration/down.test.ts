@@ -9,7 +9,9 @@ const up = (workspace: Workspace) => workspace.run('up', '--nodes', '1', '--only
 it('`down` removes a cluster without data that --keep-data has kept', async ({ workspace }) => {
   await up(workspace);
   expect((await workspace.run('down', '--keep-data')).stdout).toContain('Its data is kept for the next `up`.');
-  expect((await workspace.run('down')).stdout).toBe(`The kept data of '${workspace.cluster}' is removed.\n`);
+  expect((await workspace.run('down')).stdout).toBe(
+    `The kept cluster '${workspace.cluster}' had no data, and is removed.\n`,
+  );
   expect((await workspace.run('down')).stdout).toBe(`There was no cluster '${workspace.cluster}'.\n`);
 });
 

@@ -22,10 +22,10 @@ it.for(['status', 'stop', 'down'])(
     await run(before);
     configure(3);
     const { hint } = JSON.parse((await workspace.run('up', '--json')).stdout).error as { hint: string };
-    const advice = hint.slice(hint.indexOf('undo the change'));
-    const steps = advice.matchAll(/undo the change|Make the change|this command again|(?<=devcluster(?:\.js)? )[^`]+/g);
+    const advice = hint.slice(hint.indexOf('undo it'));
+    const steps = advice.matchAll(/undo it|Make the change|this command again|(?<=devcluster(?:\.js)? )[^`]+/g);
     for (const [step] of steps)
-      if (step.endsWith('the change')) configure(step.startsWith('undo') ? 1 : 3);
+      if (step === 'undo it' || step === 'Make the change') configure(step === 'undo it' ? 1 : 3);
       else await run(step === 'this command again' ? 'up' : step.replace('NAME', 'before'));
     expect(await run('status')).toMatchObject({ nodes: { length: 3 } });
     expect(readVolumes(workspace)).toEqual(data);

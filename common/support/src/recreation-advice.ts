@@ -2,15 +2,18 @@
 import { adaptCommands } from './command-lines.ts';
 
 /**
- * Returns sentences, of which the first begins in lower case.
+ * Returns the end of a sentence, and then a numbered list.
  * @param up the command that creates the new cluster
  */
 export function adviseRecreation(up = adaptCommands('`devcluster up`')): string {
   return [
-    adaptCommands('undo the change if you have made it, and run `devcluster up` and `devcluster snapshot save NAME`.'),
+    'take these steps:',
+    adaptCommands('  1. If you have made the change, undo it. Run `devcluster up`.'),
+    adaptCommands('  2. Run `devcluster snapshot save NAME`. If an app has a volume, go on only once that succeeds.'),
     adaptCommands(
-      "Once the data is saved, run `devcluster down --delete-data`, which also deletes what the snapshot lacks: the trash, secrets without a source, a worktree's own host folders and Docker volumes, and whatever the save has warned of.",
+      "  3. Run `devcluster down --delete-data`. That also deletes the trash, secrets without a source, a worktree's own mounts, and whatever the save has warned of.",
     ),
-    adaptCommands`Make the change, run ${up}, deploy any apps that are missing, and bring the data back with \`devcluster snapshot restore NAME\`.`,
-  ].join(' ');
+    `  4. Make the change, run ${up}, and deploy any apps that are missing.`,
+    adaptCommands('  5. Run `devcluster snapshot restore NAME`.'),
+  ].join('\n');
 }

@@ -17,7 +17,7 @@ const dataNames: Record<DataKind, string> = {
 export function describeRemoval(removal: Removal, deletesData: boolean): string {
   const { name, removed, wasKept, isKept, keptData, leftBehind } = removal;
   if (leftBehind) return describePartialRemoval(leftBehind, isKept);
-  const sentences = [describeOutcome(removal)];
+  const sentences = [describeOutcome(removal, deletesData)];
   if (keptData) sentences.push(`Kept for the next \`up\`: ${listData(keptData)}.`);
   else if (isKept && (removed || wasKept)) sentences.push('Its data is kept for the next `up`.');
   else if (deletesData && removed && !removal.isUnconfirmed) sentences.push('Its data is deleted.');
@@ -25,11 +25,14 @@ export function describeRemoval(removal: Removal, deletesData: boolean): string 
   return sentences.join(' ');
 }
 
-function describeOutcome({ name, removed, wasKept, isKept, isUnconfirmed }: Removal): string {
+function describeOutcome({ name, removed, wasKept, isKept, isUnconfirmed }: Removal, deletesData: boolean): string {
   if (isUnconfirmed) return `The cluster '${name}' is removed, except for anything that Docker has of it.`;
   if (removed) return `The cluster '${name}' is removed.`;
   if (!wasKept) return `There was no cluster '${name}'.`;
-  return isKept ? `The cluster '${name}' was down already.` : `The kept data of '${name}' is removed.`;
+  if (isKept) return `The cluster '${name}' was down already.`;
+  return deletesData
+    ? `The kept data of '${name}' is deleted.`
+    : `The kept cluster '${name}' had no data, and is removed.`;
 }
 
 function listData({ kinds, secrets }: FoundData): string {

@@ -9,7 +9,7 @@ export function adviseOnRuntime(runtime: RuntimeKind): string {
     runtime === 'process'
       ? `Its data is untouched. A project runs in Docker by default. To keep the local processes, which can reach production, use ${formatRuntimeOption('process')}.`
       : 'To keep the cluster as it is, undo that change, or use another name with -c.';
-  const move = `To move it ${runtime === 'process' ? 'to' : 'out of'} Docker, ${adviseRecreation()} Most of the catalog's databases only open in their own runtime, so dump them first, as with pg_dump.`;
+  const move = `To move it ${runtime === 'process' ? 'to' : 'out of'} Docker, ${adviseRecreation()}\nMost of the catalog's databases only open in their own runtime, so dump them first, as with pg_dump.`;
   return `${keep}\n${chooseWording({ cli: move, library: 'Or use another name.' })}`;
 }
 

@@ -139,7 +139,7 @@ describe('a cluster that `down` has kept', () => {
 
   it.each([
     ['down', "The cluster 'test' was down already. Kept for the next `up`: its volumes.\n"],
-    ['down --delete-data', "The kept data of 'test' is removed.\n"],
+    ['down --delete-data', "The kept data of 'test' is deleted.\n"],
   ])("isn't called removed again by `%s`", async (line, text) => {
     expect((await (await setUpKeptCluster()).run(line)).stdout).toBe(text);
   });
@@ -229,10 +229,13 @@ describe('secrets that wait for a cluster', () => {
     expect([(await run(line)).code, await listWaiting()]).toEqual([exitCodes.conflict, ['KEY']]);
   });
 
-  it('outlive `prune`, and are no cluster', async () => {
+  it('outlive `prune`, and are listed as kept data', async () => {
     const { run, listWaiting } = await setUpHandover();
     await run('prune --yes');
-    expect([await listWaiting(), JSON.parse((await run('list --json')).stdout)]).toEqual([['KEY'], []]);
+    expect([await listWaiting(), JSON.parse((await run('list --json')).stdout)]).toMatchObject([
+      ['KEY'],
+      [{ name: 'test', state: 'absent', dataKept: true }],
+    ]);
   });
 
   it.each(['down --delete-data', 'down --all --delete-data'])('go with `%s`', async (line) => {

@@ -47,7 +47,7 @@ it.each([undefined, 'docker', 'temporary'] as const)(
 it('says that an existing cluster of processes must be replaced once Docker runs', async () => {
   const { message, hint } = await loadImageApp('auto', 'process');
   expect(message).toContain("Docker isn't running");
-  expect(hint).toMatch(/Check Docker there.*\n.*runs tasks as processes.*down.*--runtime docker.*snapshot restore/);
+  expect(hint).toMatch(/Check Docker there.*\n.*runs tasks as processes.*down.*--runtime docker.*snapshot restore/s);
 });
 
 it.each([undefined, 'temporary'] as const)('blames the runtime that was asked for (cluster: %s)', async (cluster) => {

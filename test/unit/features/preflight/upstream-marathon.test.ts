@@ -108,7 +108,7 @@ describe('the diagnosis of a queued app', () => {
     expect(await diagnose(fields, { version: '1.11.0', hasPrincipal: false })).toMatchObject({
       kind: 'unplaced',
       hopeless: true,
-      sentence: expect.stringMatching(/without a principal.*`devcluster down --delete-data`/),
+      sentence: expect.stringMatching(/without a principal.*`devcluster down --delete-data`/s),
     });
     const reserved = { ...fields, tasks: [reservedTask] };
     expect(await diagnose(reserved, { version: '1.11.0', hasPrincipal: false })).toMatchObject({ hopeless: false });

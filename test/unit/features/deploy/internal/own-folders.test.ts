@@ -161,6 +161,7 @@ describe("a worktree's cluster", () => {
     const { at, own, app, file, deploy, cluster } = await createProject(undefined, worktree);
     commitAndAddWorktrees(at('shop'), 'fix');
     cluster.record.worktree = toRecordedWorktree(findCheckout(at('shop/fix')).worktree!);
+    cluster.record.projectFolder = at('shop/fix');
     Object.assign(cluster.record, { configFolder: at('shop/fix'), configFile: at('shop/fix/devcluster.yml') });
     runGit(at('shop'), 'worktree', 'move', 'fix', '../moved');
     const web = { ...file('web.json', app('/web', 'shop/data'), app('/code', 'moved')), sources: at('moved') };
