@@ -229,7 +229,7 @@ describe.skipIf(none)('an https:// alias', () => {
     const script = 'fetch(process.env.PAY_URL).then((r) => r.text()).then(console.log)';
     const { stdout, stderr } = await workspace.spawn('intercept', '/local', '--', process.execPath, '-e', script);
     await workspace.run('remove', '/local', '--yes');
-    expect(stdout).toContain('mock a.s3.example.com:8443/v1');
+    expect(stdout, stderr).toContain('mock a.s3.example.com:8443/v1');
     expect(stderr).toContain('leads to the real https://pay.example.com and https://pod.example.com.');
   });
 

@@ -40,7 +40,6 @@ it.skipIf(noGit)("gives a worktree's catalog entries and their readers the same 
   await writeFile(join(folder, 'reader.json'), JSON.stringify(createApp('/reader', 'RO', ':', 'listed')));
   const settings = {
     name: workspace.cluster,
-    worktrees: 'separate',
     nodes: 1,
     catalog: ['./listed'],
     apps: ['reader.json'],
@@ -55,7 +54,7 @@ it.skipIf(noGit)("gives a worktree's catalog entries and their readers the same 
     await worktree.run('down', '--keep-data', '--json').json();
     expect(await readdir(join(clusterFolder, 'host-folders', hostPath))).toEqual(['added', 'listed']);
   } finally {
-    await worktree.run('down', '--yes');
+    await worktree.run('down', '--delete-data');
   }
   expect([await readdir(hostPath), existsSync(clusterFolder)]).toEqual([[], false]);
 });

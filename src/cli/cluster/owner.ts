@@ -5,7 +5,7 @@ import { adaptCommands, verbatim } from '#support/command-lines';
 import { DevclusterError } from '#support/errors';
 import { isInCheckout } from '#support/files/checkout';
 import { fallBackTo, publishIgnoredError } from '#support/ignored-errors';
-import { findOwnerFolder, type Ownership } from '../../cluster/state/checkouts.ts';
+import { findOwnerFolder, type Ownership, pickOwnership } from '../../cluster/state/checkouts.ts';
 import { withClusterLock } from '../../cluster/state/lock.ts';
 import { type ClusterRecord, isTemporary } from '../../cluster/state/record.ts';
 import { mayRunIncompatibleNode } from '../../compatibility/node-programs.ts';
@@ -98,7 +98,7 @@ async function proposeName(context: CommandContext, selected: string, folder: st
 /**
  * Returns the owner that an `up` records, and says if that is a new one. The caller holds the cluster's lock, and has
  * called `assertOwnCluster`.
- * @returns undefined if the cluster stays with its owner
+ * @returns undefined if the command has no claim to make
  */
 export function claimCluster(
   { progress }: Pick<CommandContext, 'progress'>,
@@ -108,7 +108,7 @@ export function claimCluster(
   const { cluster, projectFolder, checkout, worktreeCluster } = scope;
   if (projectFolder === undefined || (stored.worktreeOf && worktreeCluster?.name !== cluster)) return undefined;
   const verdict = judgeOwner(scope, stored);
-  if (verdict.kind === 'sibling' && checkout.worktree) return undefined;
+  if (verdict.kind === 'sibling' && checkout.worktree) return pickOwnership(stored);
   // Each CI job has a new clone, which may be at the path of the last one.
   const isNewClone = verdict.kind === 'moved' && verdict.isGone && verdict.folder === projectFolder;
   if ((verdict.kind === 'moved' && !isNewClone) || verdict.kind === 'left' || verdict.kind === 'other')

@@ -88,7 +88,7 @@ it('is reported as kept by commands that need it to run', async () => {
   await expect(openCluster(context, 'test')).rejects.toMatchObject({
     code: 'NO_SUCH_CLUSTER',
     message: "The cluster 'test' is down",
-    hint: 'Its data is kept: `devcluster up -c test` starts it with that.',
+    hint: 'Its data is kept: `devcluster up` starts it with that.',
   });
 });
 

@@ -8,11 +8,13 @@ import { readLinkedWorktree } from '#support/files/git-worktree';
 import { noProgress } from '#support/logging/progress';
 import { resolveScope } from '../../../../src/cli/cluster/configuration.ts';
 import { resolveProjectName } from '../../../../src/cli/cluster/open-cluster.ts';
+import { claimCluster } from '../../../../src/cli/cluster/owner.ts';
 import type { CommandContext } from '../../../../src/cli/table/spec.ts';
 import type { ClusterContext } from '../../../../src/cluster/context.ts';
 import { createRecordStore } from '../../../../src/cluster/state/record.ts';
 import { prepareRun } from '../../../../src/cluster/up/prepare.ts';
 import { loadConfig } from '../../../../src/config/load.ts';
+import { identifyProject } from '../../../../src/features/project/owner.ts';
 import { commitAndAddWorktrees, noGit, runGit } from '../../../support/worktrees.ts';
 import { createProject, type Project } from '../recorded-cluster.ts';
 import { type Responses, runCommand, runningApp, stubCluster } from '../stubbed-cluster.ts';
@@ -88,6 +90,12 @@ describe.skipIf(noGit)('a linked worktree', () => {
     await up(first);
     expect((await runCommand(at(second), ['trash', 'empty'])).stderr).not.toContain('belongs to');
     expect(await select(at(second))).toBe('test');
+  });
+
+  it('gives a new shared cluster to the main checkout whose secrets wait for it', async () => {
+    const { at } = await createCheckouts(shared);
+    const [main, worktree] = await Promise.all(['.', '../fix'].map((path) => resolveScope(contextOf(at(path)))));
+    expect(claimCluster({ progress: noProgress }, worktree!, identifyProject(main!))?.projectFolder).toBe(at('.').cwd);
   });
 
   it('leaves a shared cluster to the main checkout', async () => {
