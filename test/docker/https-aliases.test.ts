@@ -226,7 +226,11 @@ describe.skipIf(none)('an https:// alias', () => {
       env: { PAY_URL: 'https://a.s3.example.com:8443/v1' },
     });
     await workspace.run('deploy', 'local.json', '--json').json();
-    const script = 'fetch(process.env.PAY_URL).then((r) => r.text()).then(console.log)';
+    // Each request has its own TLS handshake, whose reply may arrive before the request is sent.
+    const script = `(async () => {
+      for (let i = 0; i < 100; i++) await (await fetch(process.env.PAY_URL)).text();
+      console.log(await (await fetch(process.env.PAY_URL)).text());
+    })()`;
     const { stdout, stderr } = await workspace.spawn('intercept', '/local', '--', process.execPath, '-e', script);
     await workspace.run('remove', '/local', '--yes');
     expect(stdout, stderr).toContain('mock a.s3.example.com:8443/v1');

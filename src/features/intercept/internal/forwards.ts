@@ -3,6 +3,7 @@
 import { randomInt } from 'node:crypto';
 import { createServer as createHttpServer, request } from 'node:http';
 import { type AddressInfo, connect, createServer, isIPv4, type Server, type Socket } from 'node:net';
+import { Duplex } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
 import {
   findAlias,
@@ -131,7 +132,8 @@ function createVirtualHostProxy(host: string, open: () => Promise<Socket>): Serv
     const socket = await open().catch(() => undefined);
     if (!socket) return void response.destroy();
     const { method, url: path } = incoming;
-    const outgoing = request({ method, path, headers: { ...incoming.headers, host }, createConnection: () => socket });
+    const createConnection = () => toPlainStream(socket);
+    const outgoing = request({ method, path, headers: { ...incoming.headers, host }, createConnection });
     outgoing.on('error', () => response.destroy());
     outgoing.once('response', (reply) => {
       response.writeHead(reply.statusCode ?? 502, reply.rawHeaders);
@@ -149,4 +151,11 @@ function createVirtualHostProxy(host: string, open: () => Promise<Socket>): Serv
       pipeAfterHeaders({ request: incoming, stream, head }, upstream);
     });
   });
+}
+
+/** Node.js refuses to send a request on a connected socket that has unread bytes, such as those of a TLS handshake. */
+function toPlainStream(socket: Socket): Duplex {
+  // The declared types lack this documented form of the argument.
+  const pair = { readable: socket, writable: socket } as unknown as Duplex;
+  return Duplex.from(pair).on('error', () => {});
 }
