@@ -287,6 +287,8 @@ describe.skipIf(noBrowser)('the console', () => {
       await page.getByRole('textbox').getByText('sleep 1000').waitFor();
       await writeDefinition(page, { id: '/shared', ...sleeper, labels: { by: 'me' } });
       await ask('PUT', 'apps/shared?force=true', { labels: { by: 'somebody-else' } });
+      // Saving during that upgrade would raise a further question.
+      await expect.poll(async () => (await fetch(`${marathon}/v2/deployments`)).text()).not.toContain('/shared');
       await page.getByRole('button', { name: 'Save and deploy' }).click();
       await seen(page, 'It has been changed since you began');
       await page.getByRole('textbox', { name: 'Left side' }).getByText('somebody-else').waitFor();

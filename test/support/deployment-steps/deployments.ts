@@ -33,7 +33,9 @@ export async function checkDeployment(sequence: Sequence, command: Command, name
     .filter(({ id, file }) => isNamed(id) || isNamed(file))
     .map((app) => ({ ...app, ...findCircumstances(sequence, app) }));
   const members = [...sequence.running.keys()].filter((id) => id.startsWith(`${sequence.project.groupId}/`));
-  const allowed = new Map<string, Kind[]>(isNamed(groupFile) ? members.map((id) => [id, ['remove']]) : []);
+  // Only a target loses the database when its group lacks it.
+  const removable = members.filter((id) => sequence.backend.isTarget || !id.endsWith('/db'));
+  const allowed = new Map<string, Kind[]>(isNamed(groupFile) ? removable.map((id) => [id, ['remove']]) : []);
   for (const app of apps) allowed.set(app.id, listAllowedKinds(app, sequence.running.get(app.id)));
 
   const plan = await fetchPlan(sequence, names);
