@@ -73,7 +73,7 @@ it.skipIf(none)("leads from the definitions to passing tests, and to the example
     else if ('excerpt' in step) project.editFile(step.path, step.excerpt);
     else await runCommand(step);
   }
-  expect(project.runShell('devcluster list --json')).toBe('[]\n');
+  expect(JSON.parse(project.runShell('devcluster list --json'))).toMatchObject([{ state: 'absent', dataKept: true }]);
   // The topic pages start from the example's own file, so the guide must arrive at the same settings.
   expect(parse(readFile(project, 'devcluster.yml'))).toEqual(exampleConfig);
 });
